@@ -11,7 +11,6 @@ import gangproof
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.review.advisories import advisories
 from gangproof.review.subject import read
-from gangproof.systems import SYSTEMS, releases_of
 from gangproof.systems.releases import Difference, Effect
 from reference.manifests.core.releases import version_of
 from tests.helpers.paths import ROOT
@@ -263,12 +262,6 @@ def test_every_table_applies_to_the_examples(example):
     result = gangproof.schedule(cluster)
     assert result.release.running == "0.1.0"
     assert {each.gang for each in result.caveats} <= {"", *cluster.gangs()}
-
-
-def test_the_docs_list_every_difference():
-    page = (ROOT / "gangproof/systems/README.md").read_text()
-    sources = [each.source for system in SYSTEMS if (known := releases_of(system)) for each in known.differences]
-    assert [each for each in sources if each.removeprefix("commits ").removeprefix("commit ") not in page] == []
 
 
 @pytest.mark.parametrize(

@@ -89,7 +89,7 @@ def with_rules(folder, page):
             raise ValueError(f"{row['rule']} is now cited by {', '.join(names) or 'nothing'}; rewrite its row")
         return row["start"] + " ".join(f"`{name}`" for name in names) + row["remark"]
 
-    pattern = r"^(?P<start>\| (?P<rule>[A-Z]\d+) \| .+ \| )(?P<names>(?: ?`\w+`)*)(?P<remark>.* \|)$"
+    pattern = r"^(?P<start>\| (?P<rule>[A-Z]\d+) \| (?:.+ \| )?)(?P<names>(?: ?`\w+`)*)(?P<remark>.* \|)$"
     return re.sub(pattern, renewed, page, flags=re.MULTILINE)
 
 

@@ -137,5 +137,5 @@ def _answer(p: PropertyVerdict | None) -> str:
 
 
 def _table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    lines = [head, ["---"] * len(head), *rows]
-    return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
+    heading, *body = (f"| {' | '.join(cells)} |" for cells in [head, *rows])
+    return "\n".join([heading, "|---" * len(head) + "|", *body])

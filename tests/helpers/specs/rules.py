@@ -14,7 +14,7 @@ class Rules:
     """The rules ``letter``1, ``letter``2, .... ``build`` returns machines that have every action and property."""
 
     def __init__(self, letter: str, readme: str, build: Callable[[], Sequence[Machine]]) -> None:
-        self.rows = dict(re.findall(rf"^\| ({letter}\d+) \| .+ \| (.+) \|$", readme, re.MULTILINE))
+        self.rows = dict(re.findall(rf"^\| ({letter}\d+) \| (?:.+ \| )?(.+) \|$", readme, re.MULTILINE))
         self._letter, self._build = letter, build
 
     @cached_property
