@@ -70,15 +70,15 @@ def command(
 ) -> int:
     """Check two specs, and report what the change from OLD to NEW does.
 
-    The report has the properties that broke, healed, became vacuous or disappeared, the declarations that differ, and
-    the shortest run that only one side allows. OLD and NEW are names from `gangproof list`, or FILE.py:FUNCTION.
-    Without OLD, NEW must be a variation, and is compared with its base. NAME=VALUE goes to each spec that has NAME.
+    The report says which properties broke or healed, and whether one that both specs violate is worse or better. It
+    gives the most times that each action can happen in one run, the declarations that differ, and a run that only one
+    side allows. OLD and NEW are names from `gangproof list`, or FILE.py:FUNCTION. Without OLD, NEW must be a
+    variation, and is compared with its base. NAME=VALUE goes to each spec that has NAME.
 
-    With ranges, such as size=1..3, it counts the sets of values in which each property has healed or broken, and those
-    that had no fault and lose a run.
+    With ranges, such as size=1..3, it counts the sets of values in which each property has healed, broken or got worse.
 
-    Exit status: 0 nothing got worse, 1 a new violation or no refinement, 2 bad input, 3 unknown, 4 a property became
-    vacuous or disappeared, or a part of the change never runs.
+    Exit status: 0 nothing got worse, 1 a new violation, a new way to fail or no refinement, 2 bad input, 3 unknown,
+    4 a property became vacuous or disappeared, or a part of the change never runs.
     """
     from gangproof.designs.specs import check_properties
 

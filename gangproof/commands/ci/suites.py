@@ -97,7 +97,10 @@ def of_diff(subject: str, found: Diffed) -> Suite:
         message = f"{each.name}: {each.description}" + (f"; {each.new.how}" if each.new else "")
         message += f"; {found.where(part)}" if part.scope and status is not Status.PASSED else ""
         message += f". {remark}" if (remark := found.remark_on(each)) else ""
-        case = case if status is Status.FAILED else replace(case, details="", steps=())
+        if each.failures is not None and each.failures.added is not None:
+            case = replace(case, details=f"{case.details}\n\n{each.failures.added.parting}")
+        elif status is not Status.FAILED:
+            case = replace(case, details="", steps=())
         cases.append(replace(case, status=status, message=message))
     for side in found.comparisons:
         _, new = found.part_with(side).machines
@@ -108,18 +111,8 @@ def of_diff(subject: str, found: Diffed) -> Suite:
         steps = tuple(_steps(new, side.trace)) if is_required and side.trace is not None else ()
         details = "" if side.trace is None else f"{side.trace.table()}\n\n{side.why}"
         status = _STATUS[side.outcome.value] if is_required else Status.PASSED
-        cases.append(
-            Case(
-                name,
-                name,
-                about,
-                status,
-                side.summary,
-                (replace(steps[-1], note="") if steps else place,),
-                details,
-                steps,
-            )
-        )
+        places = (replace(steps[-1], note="") if steps else place,)
+        cases.append(Case(name, name, about, status, side.summary, places, details, steps))
     # An edit that never runs is in no other case, and the report must agree with the exit status.
     if found.outcome.exit_status and all(case.status is Status.PASSED for case in cases):
         about, place = "Each part of the change runs.", _declared(found.machines[1], "")[0]

@@ -7,10 +7,17 @@ from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import changes_in_force, instance_text, warning_lines
-from gangproof.designs.diff.costs import cost_table
+from gangproof.designs.diff.costs import cost_table, same_costs
 from gangproof.designs.diff.edits import Edits
 from gangproof.designs.diff.headline import effect_in_scope
-from gangproof.designs.diff.runs import failing_run, healed_briefly, healed_run, inclusion_blocks, still_failing_briefly
+from gangproof.designs.diff.runs import (
+    begins_with,
+    failing_run,
+    healed_briefly,
+    healed_run,
+    inclusion_blocks,
+    still_failing_briefly,
+)
 from gangproof.output.document import Block, Code, Details, Headline, Lines, Status, Table
 from gangproof.output.text import counted
 from model.difference import Difference
@@ -26,10 +33,11 @@ if TYPE_CHECKING:
 def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterator[Block]:
     """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
     sides = map(_side, ("old", "new"), found.names, (found.old, found.new))
-    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), found.extent, *_commands(found)])
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_below_headline(found)])
     if found.scopes and not found.draws:
         yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
     yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "")
+    yield same_costs(found)
 
     healed = healed_names(found)
     name = shown or found.leading_name
@@ -62,6 +70,8 @@ def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterato
         part = found.part_with(runs)
         yield _scope(found, part) if runs.trace is not None else ""
         yield from inclusion_blocks(part, runs, trace)
+        if runs.trace is not None and not begins_with(trace, runs.trace):
+            trace = runs.trace  # it is now the run above
     yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
 
 
@@ -121,9 +131,10 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
     return f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})"
 
 
-def _commands(found: Difference) -> Iterator[Block]:
+def _below_headline(found: Diffed) -> Iterator[Block]:
     if found.broken_scopes:
         yield Code(f"To see it: {found.broken_scopes[0].command}")
+    yield found.extent
     if found.drawn is not None:
         yield Code(f"To repeat it: {found.drawn.command}")
 

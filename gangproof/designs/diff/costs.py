@@ -39,3 +39,11 @@ def cost_table(found: Diffed, among: str, sets_like: Callable[[str, MostCalls], 
     others = len(costs) - len(rows)
     more = f"... and {counted(others, 'other action')}; --json lists all" if others else ""
     return Lines([caption, Table(headings, rows), more])
+
+
+def same_costs(found: Diffed) -> str:
+    """Say so if the runs differ and no figure does. Otherwise a reader may think that the figures are unknown."""
+    is_known = not found.draws and all(part.most_calls for part in found.scopes or [found])
+    if is_known and not found.costs and any(runs.trace is not None for runs in found.comparisons):
+        return "Each action can happen as often in one run as before."
+    return ""

@@ -19,7 +19,8 @@ _MAX_NAMES: Final = 4
 def label(found: Difference) -> str:
     """The first word of the headline. HOLDS would mislead while the new spec violates a property."""
     if found.outcome is Outcome.HOLDS and found.still_violated:
-        return "BETTER" if found.better else "NO WORSE"
+        has_healed = any(not found[name].has_lost_a_trigger for name in found.healed)
+        return "BETTER" if found.better or has_healed else "NO WORSE"
     is_only_worse = found.worse and len(found.worse) == len(found.violations)
     return "WORSE" if is_only_worse else found.outcome.name
 
@@ -58,8 +59,10 @@ def finding(found: Difference, gains: Sequence[str]) -> str:
         unbroken += " at these sizes"
     left_out = [change.name for change in found.left_out if change.outcome is Outcome.VIOLATED]
     redefined = [c.name for c in found.properties if c.is_redefined and not c.holds_only_as_restated]
-    others = [*_listed({"left out, and violated": left_out}), *gains, *_listed({"redefined": redefined})]
-    text = "; ".join([*unhealed(found), *_refinement(found), unbroken, *others])
+    clauses = [*unhealed(found), *_refinement(found), unbroken, *_listed({"left out, and violated": left_out})]
+    is_gain_first = label(found) == "BETTER" and not found.better
+    clauses = [*gains, *clauses] if is_gain_first else [*clauses, *gains]
+    text = "; ".join([*clauses, *_listed({"redefined": redefined})])
     return f"{text}. {found.new.caution}" if found.new.caution else text
 
 

@@ -68,7 +68,7 @@ def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None) -> 
     """Yield whether one spec has every run of the other, and if not, a run that it lacks."""
     if runs.trace is None or runs.parting is None:
         yield f"{runs.summary}."
-    elif shown is not None and _begins_with(shown, runs.trace):
+    elif shown is not None and begins_with(shown, runs.trace):
         yield f"{runs.summary}. The run above begins with {'it' if _is_prefix(shown, runs.trace) else 'these calls'}."
     else:
         yield f"{runs.summary}:"
@@ -76,9 +76,10 @@ def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None) -> 
         yield _parting_lines(runs.parting)
 
 
-def _begins_with(trace: Trace, start: Trace) -> bool:
+def begins_with(trace: Trace | None, start: Trace) -> bool:
+    """Return whether ``trace`` begins with the calls of ``start``, which then need not be shown again."""
     calls = [step.call for step in start.steps]
-    return bool(calls) and calls == [step.call for step in trace.steps[: len(calls)]]
+    return trace is not None and bool(calls) and calls == [step.call for step in trace.steps[: len(calls)]]
 
 
 def _is_prefix(trace: Trace, start: Trace) -> bool:

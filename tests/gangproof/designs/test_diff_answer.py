@@ -6,6 +6,8 @@ import re
 import pytest
 
 import gangproof
+from gangproof.commands.ci.cases import Status
+from gangproof.commands.ci.suites import of_diff
 from model.language import when
 from tests.helpers.specs import max_apps, spark_queue
 
@@ -33,7 +35,7 @@ def in_each_format(found):
             r"start_driver\(job1\).*In the old spec, at step 4, enqueue\(job2\) is blocked",
         ),
         ("after", "repair", "HOLDS", 0, r"restart no limit 0 .*enqueue\(job1\).*bind_driver\(job1\).*enqueue\(job2\)"),
-        ("after", "few_restarts", "NO WORSE", 0, r"before after [- ]*restart no limit 1 .*has_room_set_aside\(k\)"),
+        ("after", "few_restarts", "BETTER", 0, r"before after [- ]*restart no limit 1 .*has_room_set_aside\(k\)"),
     ],
 )
 def test_each_format_has_the_run_and_the_cost(old, new, label, status, told):
@@ -48,6 +50,14 @@ def test_a_doubt_comes_with_the_run_and_what_got_better():
     assert (found.exit_status, found.leading_name) == (3, "limit_is_kept")
     assert "deadlock_free" in found.reason
     assert "To decide" in str(found)
+
+
+def test_a_report_has_the_run_that_is_in_doubt():
+    found = gangproof.diff(max_apps.after, max_apps.first_repair, apps=3, limit=1)
+    case = next(case for case in of_diff("", found).cases if case.name == "limit_is_kept")
+    added = found["limit_is_kept"].failures.added
+    assert (case.status, len(case.steps)) == (Status.UNKNOWN, len(added.trace))
+    assert str(added.parting) in case.details
 
 
 def test_the_headline_names_what_has_healed_if_a_part_of_the_change_never_runs():
