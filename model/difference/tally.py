@@ -53,7 +53,7 @@ class Tally:
     @property
     def violating(self) -> dict[str, int]:
         """For each property, the sets that both specs accept, and in which the new one violates it."""
-        total = sum((Counter(self.of(kind)) for kind in (Kind.BROKE, Kind.STILL, Kind.ADDED)), Counter[str]())
+        total = Counter(self.of(Kind.VIOLATED_AS_STATED)) + Counter(self.of(Kind.ONLY_AS_RESTATED))
         return dict(sorted(total.items()))
 
     def example(self, name: str, *kinds: Kind) -> PropertyChange | None:

@@ -796,3 +796,32 @@ def test_a_report_states_the_options_and_the_assumption(tmp_path):
     assert cli.run([*words, "--junit", str(tmp_path / "a.xml"), "--sarif", str(tmp_path / "a.sarif")]) == 0
     assert shlex.join(words) in (tmp_path / "a.xml").read_text()
     assert rule in json.loads((tmp_path / "a.sarif").read_text())["runs"][0]["properties"]["assumptions"][0]
+
+
+def test_an_excluded_set_has_a_fault_although_the_old_verdict_is_unknown():
+    def climb(is_capped):
+        def spec(goal: int = 1):
+            m = Machine("climb")
+            height = m.scalar("height", range(3), init=0)
+
+            @m.action
+            def up():
+                require(height < goal, (height < 2) | (not is_capped))
+                height.next = height + 1
+
+            @m.terminal
+            def rests():
+                return height >= 1
+
+            @m.eventually(fairness=[m.progress()])
+            def arrives():
+                return height == goal
+
+            return m
+
+        return spec
+
+    old, new = climb(is_capped=False), climb(is_capped=True)
+    assert gangproof.diff(old, new, goal=3)["arrives"].old.outcome is Outcome.UNKNOWN
+    found = gangproof.diff(old, new, goal=Between(1, 3), assume="goal <= 2")
+    assert found.ranges.covered.excluded.faulty == {"arrives": 1}
