@@ -35,7 +35,14 @@ from reference.framework.policy import with_gangs_on_hold
 from reference.framework.ties import TIE_SEED
 from reference.manifests.kueue.system import UNMANAGED
 from reference.schedulers.kueue.admission import Changes
-from reference.schedulers.kueue.policy import admit, admit_and_bind, bind_admitted, delays_readiness, in_other_orders
+from reference.schedulers.kueue.policy import (
+    admit,
+    admit_and_bind,
+    bind_admitted,
+    delays_readiness,
+    in_other_orders,
+    outlasts_eviction,
+)
 from reference.schedulers.kueue.victim_orders import order_caveats
 from reference.schedulers.limits import refuse_too_many_pods
 
@@ -338,8 +345,9 @@ def _is_managed(gang: Gang) -> bool:
 
 
 def _is_admitted(gang: Gang) -> bool:
-    """The timeout does not run while an admission check is pending, or after an eviction."""
-    return gang.status.hold is None or gang.status.hold.details.keys().isdisjoint(("check", "evicted"))
+    """The timeout does not run while an admission check is pending, and frees nothing if the job does not stop."""
+    hold = gang.status.hold
+    return hold is None or not ("check" in hold.details or outlasts_eviction(hold))
 
 
 def _timeout(config: WaitForPodsReady, workload: Workload) -> int:

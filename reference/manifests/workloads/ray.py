@@ -37,7 +37,8 @@ from reference.parsing.document import Field
 _YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
 _VOLCANO_QUEUE: Final = "volcano.sh/queue-name"
 _GANG: Final = "ray.io/gang-scheduling-enabled"
-_MAX_JOB_NAME: Final = 47
+_MAX_NAME: Final = {"RayCluster": 53, "RayCronJob": 36, "RayJob": 47, "RayService": 47}
+_GENERATED_SUFFIX: Final = 5
 _DELETE_ALL: Final = ("DeleteCluster", "DeleteSelf")
 _AUTOSCALER: Final = {"limits": {"cpu": "500m", "memory": "512Mi"}}
 SUBMITTER: Final = {
@@ -59,7 +60,7 @@ _SYSTEMS: Final = {
 
 def cluster(obj: Object, index: Index) -> Iterator[Workload]:
     """Read the head and a pod set for each worker group. With autoscaling only ``minReplicas`` must run."""
-    yield _workload(obj, obj.spec, obj.name)
+    yield _with_name_caveat(_workload(obj, obj.spec, obj.name), obj)
 
 
 def service(obj: Object, index: Index) -> Iterator[Workload]:
@@ -69,6 +70,7 @@ def service(obj: Object, index: Index) -> Iterator[Workload]:
     workload = _workload(
         obj, _scaled(obj, obj.spec.need("rayClusterConfig", "a cluster"), name, index), name or obj.name
     )
+    workload = _with_name_caveat(workload, obj)
     yield replace(workload, suspended=workload.suspended or obj.spec.optional("suspend", Field.boolean, False))
 
 
@@ -128,12 +130,23 @@ def _refused_suspension(job: Object, index: Index) -> Reason | None:
     return Reason(text, ReasonCode.REJECTED)
 
 
-def _refused_name(job: Object) -> Reason | None:
-    """Return why KubeRay will fail the validation of a new RayJob's name, if it will."""
-    if len(job.name) <= _MAX_JOB_NAME:
+def _refused_name(obj: Object) -> Reason | None:
+    """Return why KubeRay, from release 1.4, refuses the name of a new object, if it does."""
+    most = _MAX_NAME[obj.kind]
+    if max(len(obj.name), len(text_at(obj.metadata, "generateName")) + _GENERATED_SUFFIX) > most:
+        fault = f"has more than {most} characters"
+    elif "." in obj.name or obj.name[0].isdigit():
+        fault = "has a dot or begins with a digit"
+    else:
         return None
-    text = f"KubeRay refuses RayJob {job.full_name}, because its name has more than {_MAX_JOB_NAME} characters"
-    return Reason(text, ReasonCode.REJECTED)
+    return Reason(f"KubeRay refuses {obj.kind} {obj.full_name}, because its name {fault}", ReasonCode.REJECTED)
+
+
+def _with_name_caveat(workload: Workload, obj: Object) -> Workload:
+    """Kueue gives quota to an invalid cluster too, so it stays a waiting gang."""
+    if obj.status.mapping() or (refusal := _refused_name(obj)) is None:
+        return workload
+    return replace(workload, caveats=(*workload.caveats, Caveat("metadata.name", str(refusal), is_about_input=True)))
 
 
 def _job_workload(obj: Object, spec: Field | None, mode: str, index: Index) -> Workload:

@@ -71,10 +71,18 @@ class Admission:
     """One run. ``preemptors`` has the first preemptor of each victim, or None if it was not preempted in this run.
 
     The run stops before it would admit more than ``limit`` Workloads, as the scheduler does under ``blockAdmission``.
+    The ``unstoppable`` Workloads can be chosen as victims, but never release their quota.
     """
 
-    def __init__(self, state: State, waiting: Iterable[Workload], limit: int | None = None, slow: Order = ()) -> None:
-        self.state, self.limit, self._slow = state, limit, slow
+    def __init__(
+        self,
+        state: State,
+        waiting: Iterable[Workload],
+        limit: int | None = None,
+        slow: Order = (),
+        unstoppable: Collection[str] = (),
+    ) -> None:
+        self.state, self.limit, self._slow, self._unstoppable = state, limit, slow, unstoppable
         self.uneven: dict[UnevenVictims, None] = {}
         self.order: list[WorkloadState] = []
         """The admissions of this run. A victim can appear again."""
@@ -172,7 +180,7 @@ class Admission:
     def _victims(self) -> list[WorkloadState]:
         if not any(holder.is_evicted for queue in self.state.admitted.values() for holder in queue.values()):
             return []  # the usual case, which needs no sorting
-        return [each for each in self.state.holders() if each.is_evicted]
+        return [each for each in self.state.holders() if each.is_evicted and each.name not in self._unstoppable]
 
     def _release_in_order(self) -> list[QuotaNode]:
         """Let the present victims go, with cycles after each step. Return the roots of their cohorts."""

@@ -149,6 +149,11 @@ def is_queued_despite(hold: Reason) -> bool:
     return is_gated or not hold.details.keys().isdisjoint(("quota", "transient", "invalid_job"))
 
 
+def outlasts_eviction(hold: Reason) -> bool:
+    """Return whether the job stays active for Kueue, which takes back the quota only of a job that has stopped."""
+    return not hold.details.keys().isdisjoint(("evicted", "invalid_job"))
+
+
 def _with_quota(placement: Placement, run: Admission) -> Placement:
     return replace(placement, flavors=tuple(sorted(_reservations(run))), released=tuple(sorted(run.released)))
 
@@ -176,7 +181,9 @@ def _admit(
     for name, hold in cluster.on_hold().items():
         if (held := flavors.workloads.get(name)) and (is_queued_despite(hold) or not held.namespace_matches):
             waiting.append(held)
-    run = Admission(state, sorted((w for w in waiting if w.name not in skipped), key=lambda w: w.name), limit, slow)
+    queued = sorted((w for w in waiting if w.name not in skipped), key=lambda w: w.name)
+    unstoppable = {name for name, hold in cluster.on_hold().items() if outlasts_eviction(hold)}
+    run = Admission(state, queued, limit, slow, unstoppable)
     run.run()
     return run
 

@@ -50,6 +50,10 @@ def why_no_quota(run: Admission, workload: WorkloadState, unready: Sequence[str]
         if loop := run.loops.get(workload.queue.path()[-1]):
             text = f"the quota is taken by a preemption loop of {sample(loop)}"
             return Reason(text, ReasonCode.QUOTA_HELD, queue=queue, holder=loop[0])
+        root = workload.queue.path()[-1]
+        if stuck := [each.name for each in run.state.holders() if each.is_evicted and each.queue.path()[-1] is root]:
+            text = f"Kueue waits for the quota of {sample(stuck)}, whose job does not stop when it is preempted"
+            return Reason(text, ReasonCode.QUOTA_HELD, queue=queue, holder=stuck[0])
         if spec.strict_fifo and line and (head := line[0]) is not workload:
             text = f"it waits behind {head.name} in {queue}, which is StrictFIFO"
             return Reason(text, ReasonCode.QUEUE_ORDER, queue=queue, blocker=head.name)
