@@ -83,6 +83,7 @@ class Requests:
         self._kinds = list({(node.capacity, *map(node.labels.get, keys)): node for node in table.nodes}.values())
         self._sizes = functools.cache(self._find_sizes)
         self._free = functools.cache(functools.partial(_free_amounts, table))
+        self._on_memory = functools.cache(functools.partial(_nodes_with_memory, table))
         self._rules = functools.cache(self._find_rules)
         self.ignored: set[str] = set()
         """The labels that jobs ask for, and the nodes do not state."""
@@ -229,8 +230,7 @@ class Requests:
 
     def _filling(self, group: TaskGroup, memory: int) -> TaskGroup:
         """Return pods that each take all memory of a node which has this much."""
-        hosts = tuple(name for name, node in self._nodes.items() if node.capacity.amount(MEMORY) == memory)
-        rules = _with_requirement(group.constraints, Requirement(HOSTNAME, Operator.IN, hosts))
+        rules = _with_requirement(group.constraints, self._on_memory(memory))
         return replace(group, min_resource=Resources({**group.min_resource, MEMORY: memory}), constraints=rules)
 
     def _uneven_split(self, row: Row, groups: Sequence[TaskGroup]) -> tuple[TaskGroup, ...]:
@@ -436,6 +436,11 @@ def _free_amounts(table: NodeTable, rules: Constraints, resource: str) -> list[i
     nodes = (node for node in table.nodes if node.schedulable and node.why_not_selected(rules) is None)
     used = {name: use.used.get(resource, 0) for name, use in table.use.items()}
     return sorted((node.capacity.amount(resource) - used.get(node.name, 0) for node in nodes), reverse=True)
+
+
+def _nodes_with_memory(table: NodeTable, memory: int) -> Requirement:
+    names = (node.name for node in table.nodes if node.capacity.amount(MEMORY) == memory)
+    return Requirement(HOSTNAME, Operator.IN, tuple(names))
 
 
 def _gpus_of(row: Row, column: str) -> int:
