@@ -99,9 +99,7 @@ def written(spec: str) -> str:
     names = editions(spec_function(spec))
     parts = [
         f"# {spec}: differences between editions",
-        f"The tables list the properties that `gangproof check {spec}` answers differently by edition. A number "
-        "is the\nlength of the shortest counterexample or witness. "
-        "`make generated` writes this page.",
+        "A number is the length of the shortest counterexample or witness. `make generated` writes this page.",
     ]
     for scope in SCOPES[spec]:
         parts.append(_answers(scope, {e: explore(_load(spec, e, scope.of(e))) for e in names}))

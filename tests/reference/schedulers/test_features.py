@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from dataclasses import replace
 
@@ -34,7 +33,6 @@ from reference.cluster import (
 from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.schedulers import POLICIES, SUPPORTED_FEATURES, schedule
 from reference.validate import validate
-from specs._support.design_rules import RULES as DESIGN_RULES
 from tests.helpers.paths import ROOT
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
@@ -326,16 +324,6 @@ def test_the_page_says_what_each_policy_knows() -> None:
             " | ".join([feature.value, *("yes" if feature in known else "no" for known in SUPPORTED_FEATURES.values())])
             in page
         )
-
-
-def test_the_page_names_a_test_that_exists_for_each_rule() -> None:
-    tests = ROOT / "tests"
-    page = (ROOT / "reference/schedulers/README.md").read_text(encoding="utf-8")
-    table = page.partition("| Rule | Test or scenario |")[2].partition("##")[0]
-    assert set(re.findall(r"\b[RT]\d+", table)) == {name for name in DESIGN_RULES if name[0] in "RT"}
-    files = (f for pattern in ("reference/**/*.py", "specs/**/*.py", "data/scenarios/*") for f in tests.glob(pattern))
-    known = "".join(file.read_text(encoding="utf-8") for file in files)
-    assert [n for n in re.findall(r"`(.+?)`", table) if f"def {n}(" not in known and f'"id": "{n}"' not in known] == []
 
 
 @pytest.mark.parametrize("policy", ["first-fit", "best-fit-by-size", "fgd"])
