@@ -10,7 +10,7 @@ from tests.helpers.house.sources import PACKAGES
 from tests.helpers.paths import ROOT
 
 OURS = f"(?:{'|'.join(PACKAGES)})"
-NO_NAME = re.compile(r"\.(py|json|md|yaml|NAME)$")  # a file, or a placeholder
+NO_NAME = re.compile(r"\.(py|json|md|yaml|dev|NAME)$")  # a file, the domain of an annotation, or a placeholder
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md")), *sorted((ROOT / "notebooks").glob("*.ipynb"))]
 
 
