@@ -67,11 +67,8 @@ class OutputKind(enum.Enum):
     SWEEP_TABLE = "a table of a sweep", rb"(.*,)?verdict,reason,distinct_states,transitions,"
     JOB_RESULTS = "a table of simulated jobs", rb"policy,seed,name,queue,state,"
     EVENT_LOG = "a log of a simulation", rb'\{"gangproof": "log/v1", '
-    FOUND_INPUT = (
-        "a failure or a worst case",
-        rb'\{\n "gangproof": "(cluster|trace)/v1",\n',
-        rb'\{"gangproof": "driver-run/v1", ',
-    )
+    FOUND_INPUT = "a failure or a worst case of a policy", rb'\{\n "gangproof": "(cluster|trace)/v1",\n'
+    DRIVER_RUN = "a run of a driver", rb'\{"gangproof": "driver-run/v1", '
     SNAPSHOT = (
         "a snapshot",
         rb'\{"apiVersion":"v1","kind":"List","metadata":\{.*\},"items":\[\n',

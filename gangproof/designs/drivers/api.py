@@ -96,7 +96,7 @@ def fuzz_driver(
     chosen = current_machine(spec)
     built = at_stored_set(spec, stored) if stored else chosen
     check_properties(built, names_of(ignore))
-    check_outputs((output, OutputKind.FOUND_INPUT), taken=[replay if isinstance(replay, str | Path) else None])
+    check_outputs((output, OutputKind.DRIVER_RUN), taken=[replay if isinstance(replay, str | Path) else None])
 
     ignored = set(names_of(ignore))
     if isinstance(stored, Counterexample):
@@ -121,7 +121,7 @@ def fuzz_driver(
 
 def with_saved_failure(result: FuzzedDriver, file: Path) -> FuzzedDriver:
     """Write the failure, and return the result with its ``file``."""
-    write_text(file, result.failure_json(), OutputKind.FOUND_INPUT)
+    write_text(file, result.failure_json(), OutputKind.DRIVER_RUN)
     return replace(result, file=str(file))
 
 
