@@ -130,7 +130,7 @@ class Support:
         if MAY_EXIST in reason.details:
             return f"the cluster may have the {reason.details['kind']} that the input lacks"
         if is_permanent(reason) or is_deliberate(reason):
-            return ""
+            return next((each.text for each in self._caveats_of(name) if Effect.LIFTS_HOLD in each.effects), "")
         return next((each.text for each in self._caveats_of(name) if self._may_admit(each, name, reason)), "")
 
     def _may_admit(self, caveat: Caveat, name: str, reason: Reason) -> bool:

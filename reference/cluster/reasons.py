@@ -156,6 +156,8 @@ class Effect(enum.IntFlag):
     """Like ``ADMITS``, unless the gang's minimum exceeds the empty nodes or a limit of its queue."""
     FREES_QUOTA = enum.auto()
     """Some running pods may count against no queue, which may admit a gang that waits for a quota or a share."""
+    LIFTS_HOLD = enum.auto()
+    """It may be the only reason why the gang is refused or suspended."""
 
 
 class CaveatCode(enum.Enum):

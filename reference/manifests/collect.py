@@ -17,7 +17,7 @@ from reference.manifests.core.admission import note_node
 from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import BUDGET, CORE, Object, is_stored, timestamp
 from reference.manifests.core.templates import at, merged, text_at
-from reference.manifests.dropped_fields import refuse_misspelt_node
+from reference.manifests.dropped_fields import refuse_misspelt
 from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.helm.installations import Installations
 from reference.manifests.helm.releases import RELEASE_KINDS
@@ -303,9 +303,9 @@ class Collection(Contents):
         file = first.field.document.file
         if is_named and file in self.named_files and file != field.document.file and first.field.value == field.value:
             return
+        if not is_stored(field):
+            refuse_misspelt(field, kind)
         if kind == "Node":
-            if not is_stored(field):
-                refuse_misspelt_node(field)
             node = read_node(field, self.notices)
             self.add_node(node, field)
             note_node(node, self.index)

@@ -7,7 +7,8 @@ A name that means nothing anywhere may belong to a newer release, so it is not a
 from __future__ import annotations
 
 import difflib
-from collections.abc import Collection, Iterator, Mapping
+import functools
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from reference.cluster import Caveat, Effect
@@ -24,13 +25,41 @@ _CONTAINER: Final = frozenset(
 )
 _RESOURCES: Final = frozenset({"limits", "requests", "claims"})
 _OBJECT: Final = frozenset({"apiVersion", "kind", "metadata", "spec", "status"})
-_AFFINITIES: Final = frozenset({"nodeAffinity", "podAffinity", "podAntiAffinity"})
-_TERMS: Final = frozenset(
-    {"requiredDuringSchedulingIgnoredDuringExecution", "preferredDuringSchedulingIgnoredDuringExecution"}
-)
 _METADATA: Final = frozenset({"namespace", "labels", "annotations"})
-_OF_A_ROLE: Final = frozenset({"replicas", "minReplicas", "maxReplicas", "minAvailable", "numOfHosts"})
-_NODE: Final = frozenset({"taints", "unschedulable"})
+_OF_A_ROLE: Final = frozenset({"count", "replicas", "minReplicas", "maxReplicas", "minAvailable", "numOfHosts"})
+_MEMBERS: Final = {
+    parent: frozenset(members.split())
+    for parents, members in {
+        "object pod": " ".join(_OBJECT),
+        "metadata": " ".join(_METADATA),
+        "ReplicaSpecs podSets replicatedJobs tasks workerGroupSpecs": " ".join({*_OF_A_ROLE, "topologyRequest"}),
+        "spec": "completions hard parallelism taints unschedulable",
+        "containers flavors initContainers": "resources",
+        "leaderWorkerTemplate": "size leaderTemplate",
+        "trainer": "numNodes resourcesPerNode",
+        "driver executor": "instances cores memory memoryOverhead",
+        "affinity": "nodeAffinity podAffinity podAntiAffinity",
+        "nodeAffinity podAffinity podAntiAffinity": (
+            "requiredDuringSchedulingIgnoredDuringExecution preferredDuringSchedulingIgnoredDuringExecution"
+        ),
+        "requiredDuringSchedulingIgnoredDuringExecution topologySpreadConstraints": "labelSelector minDomains",
+        "labelSelector namespaceSelector nodeSelectorTerms": "matchLabels matchExpressions matchFields",
+        "taints tolerations": "operator value effect",
+        "ports": "hostPort",
+        "runPolicy": "schedulingPolicy suspend",
+        "schedulingPolicy": "minAvailable minResources priorityClass queue",
+        "schedulingConstraints": "topology",
+        "schedulingGroup": "podGroupName",
+        "topologyRequest": "required preferred",
+        "networkTopology": "highestTierAllowed",
+        "resourceGroups": "flavors coveredResources",
+        "resources": "limits requests nominalQuota borrowingLimit lendingLimit",
+        "preemption": "withinClusterQueue reclaimWithinCohort borrowWithinCohort",
+        "guarantee": "resource",
+    }.items()
+    for parent in parents.split()
+}
+"""By the name of a field, those of its members that can decide whether a gang starts. It may have others."""
 _NESTED: Final = frozenset(
     """
     namespace labels annotations nodeAffinity podAffinity podAntiAffinity matchLabels privileged runAsUser runAsGroup
@@ -41,9 +70,13 @@ _NESTED: Final = frozenset(
 _MAY_HELP: Final = (
     _METADATA
     | _OF_A_ROLE
-    | {"metadata", "minMember", "parallelism", "priorityClassName", "queue", "spec", "tolerations"}
+    | _MEMBERS["tolerations"]
+    | _MEMBERS["preemption"]
+    | {"flavors", "metadata", "minMember", "nominalQuota", "parallelism", "parentCompositePodGroupName", "podGroupName"}
+    | {"namespaceSelector", "priorityClassName", "queue", "queueName", "resourceGroups", "spec", "tolerations"}
 )
 """With one of these, a gang that waits might start."""
+EITHER_WAY: Final = Effect.BLOCKS | Effect.ADMITS | Effect.LIFTS_HOLD
 _SIMILAR: Final = 0.85  # float: a similarity of names
 
 
@@ -51,7 +84,8 @@ def dropped(path: str, key: str, valid: Collection[str]) -> Caveat:
     """Return the caveat about a field that has no effect."""
     hint = f" (did you mean {meant}?)" if (meant := likely_meant(key, valid)) else ""
     text = f"{path}.{key} is no field there{hint}: the API server drops it, or refuses it under strict validation"
-    effects = Effect.BLOCKS | Effect.ADMITS if (meant or key) in _MAY_HELP else Effect.BLOCKS
+    may_help = (meant or key) in _MAY_HELP or path == "flavors"
+    effects = EITHER_WAY if may_help else Effect.BLOCKS
     return Caveat(f"{path}.{key}", text, effects=effects, is_about_input=True)
 
 
@@ -72,54 +106,39 @@ def likely_meant(key: str, valid: Collection[str]) -> str:
 def dropped_in_pod(pod: Field, elsewhere: Collection[str]) -> Iterator[Caveat]:
     """Yield the mistakes in a pod or a template, apart from the members of its spec."""
     spec = section(pod, "spec")
-    places = [("pod", pod.mapping(), _OBJECT), *_rules_in(spec)]
-    yield from _misspelt("metadata", mapping_at(pod, "metadata"), _METADATA)
+    places = [("pod", pod.mapping(), _OBJECT)]
     for container in (*spec.list_of("initContainers"), *spec.list_of("containers")):
-        places.append(("container", container.mapping(), _CONTAINER))
+        places.append(("containers", container.mapping(), _CONTAINER))
         places.append(("resources", mapping_at(container, "resources"), _RESOURCES))
     for path, keys, valid in places:
         for key in (each for each in keys if each not in valid):
             if valid is _RESOURCES or is_mistake(key, valid, elsewhere):
                 yield dropped(path, key, valid)
+    yield from misspelt_below("pod", pod.value)
 
 
-def misspelt_in_object(obj: Field) -> Iterator[Caveat]:
-    """Yield the misspellings at the top of an object, and in its metadata."""
-    yield from _misspelt("object", obj.mapping(), _OBJECT)
-    yield from _misspelt("metadata", mapping_at(obj, "metadata"), _METADATA)
+def misspelt_below(name: str, value: object) -> Iterator[Caveat]:
+    """Yield the misspellings in the value of a field, at any depth."""
+    if isinstance(value, list):
+        for element in value:
+            yield from misspelt_below(name, element)
+    elif isinstance(value, dict):
+        for key, member in value.items():
+            if name in _MEMBERS and _is_misspelt(name, str(key)):
+                yield dropped(name, key, _MEMBERS[name])
+            if isinstance(member, dict) and str(key).endswith("ReplicaSpecs"):  # its members are roles
+                yield from misspelt_below("ReplicaSpecs", list(member.values()))
+            elif isinstance(member, dict | list):
+                yield from misspelt_below(key, member)
 
 
-def misspelt_in_roles(obj: Field) -> Iterator[Caveat]:
-    """Yield the misspellings beside each pod template of a workload."""
-    for key, role in _roles_in(mapping_at(obj, "spec")):
-        if isinstance(role, dict):
-            yield from _misspelt(key, role, _OF_A_ROLE)
+@functools.lru_cache(maxsize=1024)
+def _is_misspelt(parent: str, key: str) -> bool:
+    return key not in _MEMBERS[parent] and bool(likely_meant(key, _MEMBERS[parent]))
 
 
-def _misspelt(path: str, keys: Collection[str], valid: Collection[str]) -> Iterator[Caveat]:
-    """``valid`` has only the fields that matter, so other names are no mistake."""
-    return (dropped(path, key, valid) for key in keys if key not in valid and likely_meant(key, valid))
-
-
-def refuse_misspelt_node(node: Field) -> None:
-    """Raise ManifestError. Nobody applies a hand-written Node, so nothing else would notice a lost taint or label."""
-    for holder, valid in ((node, _OBJECT), (section(node, "metadata"), _METADATA), (section(node, "spec"), _NODE)):
-        for key, value in holder.members():
-            if key not in valid and (meant := likely_meant(key, valid)):
-                raise value.invalid(f"a Node has no field {key}; did you mean {meant}?")
-
-
-def _roles_in(spec: Mapping[str, object]) -> Iterator[tuple[str, object]]:
-    for key, value in spec.items():
-        if key in ("tasks", "replicatedJobs", "workerGroupSpecs") and isinstance(value, list):
-            yield from ((key, role) for role in value)
-        elif key.endswith("ReplicaSpecs") and isinstance(value, dict):
-            yield from ((key, role) for role in value.values())
-        elif key in ("rayClusterSpec", "rayClusterConfig") and isinstance(value, dict):
-            yield from _roles_in(value)
-
-
-def _rules_in(spec: Field) -> Iterator[tuple[str, Mapping[str, object], frozenset[str]]]:
-    if affinity := mapping_at(spec, "affinity"):
-        yield "affinity", affinity, _AFFINITIES
-        yield from ((kind, mapping_at(spec, "affinity", kind), _TERMS) for kind in sorted(_AFFINITIES))
+def refuse_misspelt(obj: Field, kind: str) -> None:
+    """Raise ManifestError for a slip in a hand-written object that decides the room, and has no gang to doubt."""
+    if kind in ("Node", "ResourceQuota") or (kind == "Pod" and obj.peek("spec", "nodeName")):
+        for caveat in misspelt_below("object", obj.value):
+            raise obj.invalid(caveat.text)

@@ -14,7 +14,7 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.templates import mapping_at, section
-from reference.manifests.dropped_fields import dropped, dropped_in_pod, is_mistake, misspelt_in_object
+from reference.manifests.dropped_fields import dropped, dropped_in_pod, is_mistake, misspelt_below
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
@@ -274,7 +274,7 @@ def object_caveats(obj: Object) -> Iterator[Caveat]:
     """Yield the caveats of a workload, a PodGroup or a queue."""
     yield from _caveats(obj.field, TABLE.get((obj.group, RUN_KINDS.get(obj.kind, obj.kind))))
     if not is_stored(obj.field):
-        yield from misspelt_in_object(obj.field)
+        yield from misspelt_below("object", obj.field.value)
 
 
 def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:

@@ -9,7 +9,7 @@ from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.templates import at
-from reference.manifests.dropped_fields import likely_meant
+from reference.manifests.dropped_fields import EITHER_WAY, likely_meant
 from reference.parsing.document import Field
 
 _POD_KEYS: Final = frozenset({"containers", "container", "image", "sparkConf", "predictor"})
@@ -47,7 +47,7 @@ class SkippedKinds:
             )
         elif not is_stored(field) and (meant := likely_meant(kind, known)):
             text = f"skipping the unknown kind {kind} (did you mean {meant}?)"
-            self._notices.caveat(field, Caveat(kind, text, effects=Effect.BLOCKS | Effect.ADMITS, is_about_input=True))
+            self._notices.caveat(field, Caveat(kind, text, effects=EITHER_WAY, is_about_input=True))
             self._notices.unread_work.add(kind)
         elif kind in _DEFINITIONS or not _creates_pods(field.mapping().get("spec")):
             self._kinds.setdefault(kind, field)

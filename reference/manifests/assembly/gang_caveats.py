@@ -14,7 +14,6 @@ from reference.manifests.core.admission import admission_caveats, namespace_cave
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
-from reference.manifests.dropped_fields import misspelt_in_roles
 from reference.manifests.fields import object_caveats, pod_caveats, pod_mistakes, template_caveats
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.validation import job_refusals, pod_refusals
@@ -52,8 +51,6 @@ def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[
             found += [(obj.field, each) for obj in last.embedded for each in object_caveats(obj)]
             objects[last.source.number] = last.source
             found += [(last.source.field, each) for each in (*last.caveats, *job_refusals(last))]
-            if not is_stored(last.source.field):
-                found += [(last.source.field, each) for each in misspelt_in_roles(last.source.field)]
     found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
     if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input"

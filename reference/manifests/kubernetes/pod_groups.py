@@ -41,6 +41,7 @@ from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.objects import Object, by_name, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.core.templates import text_at
+from reference.manifests.fields import object_caveats
 from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
 from reference.manifests.kubernetes.configuration import modelled_scheduler, read_profiles
 from reference.manifests.kubernetes.gang_plugins import GangPlugins
@@ -121,6 +122,7 @@ class _Tree:
     composites: list[CompositeGroup] = field(default_factory=list)
     pods: list[Pod] = field(default_factory=list)
     hold: Reason | None = None
+    descendants: list[Object] = field(default_factory=list)
 
 
 @dataclass(slots=True)
@@ -344,6 +346,7 @@ class PodGroups:
         place, mark, ready = len(tree.composites), len(tree.parts), list[str]()
         for child in sorted(self.children.get(name, ()), key=lambda child: (self._source(child).created or 0, child)):
             group = self.groups.get(child)
+            tree.descendants.append(self._source(child))
             if group is None:
                 if self._descend(child, tree) is None:
                     ready.append(self.composites[child].name)
@@ -461,6 +464,10 @@ class PodGroups:
             source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold, counts_succeeded=False
         )
         self._note_order(status.name, tree.parts)
+        if any(pod.is_waiting for pod in tree.pods):
+            for descendant in tree.descendants:
+                for caveat in object_caveats(descendant):
+                    self.builder.notices.caveat(descendant.field, replace(caveat, gang=status.name))
 
 
 def _is_all(mode: Field | None) -> bool:

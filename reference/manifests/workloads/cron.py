@@ -10,6 +10,7 @@ from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, texts
 from reference.manifests.core.templates import patched, text_at
+from reference.manifests.dropped_fields import misspelt_below
 from reference.manifests.workloads.base import Adapter, Workload
 from reference.parsing.document import Field
 
@@ -31,7 +32,8 @@ def scheduled(adapter: Adapter, key: str = "jobTemplate", *, copies_labels: bool
         annotations |= texts(template.get("metadata"), "annotations").raw
         metadata = patched(cron.metadata, labels=labels.raw, annotations=annotations)
         for workload in adapter(replace(cron, field=patched(template, metadata=metadata.value)), index):
-            yield _as_run(workload, cron)
+            slips = misspelt_below("object", cron.field.value)
+            yield _as_run(replace(workload, caveats=(*workload.caveats, *slips)), cron)
 
     return next_run
 

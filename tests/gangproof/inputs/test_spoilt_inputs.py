@@ -4,6 +4,7 @@ import csv
 import io
 import json
 import re
+import shutil
 
 import pytest
 import yaml
@@ -13,6 +14,7 @@ from hypothesis import strategies as st
 import gangproof
 from gangproof.cli import run
 from gangproof.runtime.errors import UserError
+from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
 
 # In each input, nearly every cell or field decides whether some gang starts.
@@ -118,6 +120,42 @@ spec:
         tolerations: [{key: special, operator: Exists}]
         containers: [{name: c, resources: {limits: {nvidia.com/gpu: 5}}}]
 """
+KUEUE = """\
+{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: 64}}}
+---
+{apiVersion: v1, kind: ResourceQuota, metadata: {name: q, namespace: small}, spec: {hard: {cpu: 1}}}
+---
+{apiVersion: kueue.x-k8s.io/v1beta1, kind: ResourceFlavor, metadata: {name: f}}
+---
+apiVersion: kueue.x-k8s.io/v1beta1
+kind: ClusterQueue
+metadata: {name: q}
+spec:
+  namespaceSelector: {}
+  resourceGroups: [{coveredResources: [cpu], flavors: [{name: f, resources: [{name: cpu, nominalQuota: 8}]}]}]
+---
+{apiVersion: kueue.x-k8s.io/v1beta1, kind: LocalQueue, metadata: {name: q}, spec: {clusterQueue: q}}
+---
+apiVersion: kueue.x-k8s.io/v1beta1
+kind: Workload
+metadata: {name: wide}
+spec:
+  queueName: q
+  podSets: [{name: w, count: 9, template: {spec: {containers: [{name: c, resources: {requests: {cpu: 1}}}]}}}]
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: nightly}
+spec:
+  jobTemplate:
+    metadata: {labels: {kueue.x-k8s.io/queue-name: q}}
+    spec: {parallelism: 2, template: {spec: {containers: [{name: c, resources: {requests: {cpu: 4}}}]}}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: limited, namespace: small}
+spec: {template: {spec: {containers: [{name: c, resources: {requests: {cpu: 2}}}]}}}
+"""
 # A slip in one of these gives another valid input: a name, a label, or a reason of Slurm.
 FREE_TEXT = {"name", "rack", "nvidia.com/gpu", "PARTITION", "REASON"}
 
@@ -138,7 +176,7 @@ def spoilt_tables(text):
         if name not in FREE_TEXT:
             yield from (with_row(0, [*head[:column], typo, *head[column + 1 :]]) for typo in typos(name))
             for number, row in enumerate(rows, 1):
-                for junk in ("2-4", "what?") if row[column] else ():
+                for junk in ("2-4", "what?", "-1") if row[column] else ():
                     yield with_row(number, [*row[:column], junk, *row[column + 1 :]])
     for number, row in enumerate(rows, 1):
         yield with_row(number, row[:2])
@@ -188,6 +226,7 @@ ROUTES = {
     "trace": (of_tables(gangproof.simulate_cluster), (TRACE, NODES), spoilt_tables),
     "Slurm": (of_tables(gangproof.schedule), (SQUEUE, SINFO), spoilt_tables),
     "manifests": (of_manifests(gangproof.schedule), (MANIFESTS,), spoilt_manifests),
+    "Kueue": (of_manifests(gangproof.schedule), (KUEUE,), spoilt_manifests),
     "manifests, optimum": (of_manifests(gangproof.place), (MANIFESTS,), spoilt_manifests),
 }
 
@@ -264,3 +303,13 @@ def test_a_caveat_about_the_scheduler_leaves_the_optimum_proved(tmp_path):
     path = tmp_path / "cluster.yaml"
     path.write_text(yaml.safe_dump_all([NODE, configuration, job("plain")]))
     assert (list(gangproof.schedule(path).doubts), gangproof.place(path).doubts) == (["default/plain"], {})
+
+
+def test_the_groups_of_a_composite_keep_their_doubts(tmp_path):
+    shutil.copytree(ROOT / "examples" / "podgroup-topology", tmp_path, dirs_exist_ok=True)
+    groups = tmp_path / "groups.yaml"
+    documents = list(yaml.safe_load_all(groups.read_text()))
+    child = next(each["spec"] for each in documents if "parentCompositePodGroupName" in each.get("spec", ()))
+    child["resourceClaims"] = [{"name": "fabric", "resourceClaimName": "fabric"}]
+    groups.write_text(yaml.safe_dump_all(documents))
+    assert list(gangproof.schedule(tmp_path).doubts) == ["ns/serve"]
