@@ -76,7 +76,7 @@ def parts_of(source: Input | Table, columns: Mapping[str, str] | None, *, expect
     return Parts([path for path in paths if path not in files] or None, jobs, tuple(paths))
 
 
-def table_text(table: Any, columns: Mapping[str, str] | None) -> TableText:
+def table_text(table: Any, columns: Mapping[str, str] | None, name: str = _IN_MEMORY) -> TableText:
     """Return the text of a file, or of a table in memory. Raises UsageError and InputError."""
     if (rows := rows_of(table)) is None:
         from gangproof.inputs.node_reading import read_text  # manifests need not load the readers of traces
@@ -89,7 +89,7 @@ def table_text(table: Any, columns: Mapping[str, str] | None) -> TableText:
     if columns and all(str(column).partition(":")[0].isdigit() for column in columns.values()):
         # Numbers are the positions in a file without a header, so our header would become a job.
         raise UsageError("`columns` needs names for a table in memory; give its columns names")
-    return TableText(_IN_MEMORY, as_csv(rows))
+    return TableText(name, as_csv(rows))
 
 
 def _is_manifest(path: str) -> bool:

@@ -7,10 +7,11 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TypeAlias, overload
+from typing import Any, TypeAlias, overload
 
 import reference.manifests
 from gangproof.inputs.built_cluster import missing_names, name_warnings, normalised
+from gangproof.inputs.in_memory import rows_of
 from gangproof.runtime.arguments import StrPath, check_choice
 from gangproof.runtime.errors import UsageError
 from gangproof.systems import SYSTEMS
@@ -171,14 +172,16 @@ def paths_of(source: Input) -> list[str]:
     """Return one or more paths as strings."""
     if isinstance(source, Cluster | LoadResult):
         raise UsageError("this needs the paths of the input files, not a loaded cluster")
-    given: object = source
+    given: Any = source
     if isinstance(given, dict):
         raise UsageError("a cluster is a Cluster or the paths of files, not a dict; pass the JSON file's path")
-    try:
-        paths = [os.fspath(each) for each in ([source] if isinstance(source, str | os.PathLike) else source)]
-    except TypeError:
-        kinds = "paths of files, or where jobs are accepted, a pandas DataFrame or a list of dictionaries"
-        raise UsageError(f"this {type(source).__name__} is no input; give {kinds}") from None
+    is_single = isinstance(given, str) or rows_of(given) is not None or not isinstance(given, Iterable)
+    paths = []
+    for each in [given] if is_single else given:
+        if not isinstance(each, str | os.PathLike):
+            kinds = "paths of files, or where jobs are accepted, a pandas DataFrame or a list of dictionaries"
+            raise UsageError(f"this {type(each).__name__} is no input here; give {kinds}")
+        paths.append(os.fspath(each))
     if not paths:
         raise UsageError("no input; give at least one file or directory")
     return paths

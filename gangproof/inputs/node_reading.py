@@ -48,33 +48,38 @@ def split_columns(columns: Mapping[str, str] | None) -> tuple[dict[str, str], di
 
 
 def file_of(nodes: Any) -> str | None:
-    """Return the file that ``nodes`` names, if it names one. Raises UsageError."""
-    given = nodes if isinstance(nodes, list | tuple) else [nodes]
-    files = [os.fspath(each) for each in given if isinstance(each, os.PathLike) or _is_path(each)]
-    if len(files) > 1:
-        raise UsageError(f"`nodes` takes one file, and any groups such as {EXAMPLE}; put the nodes in one table")
-    return files[0] if files else None
+    """Return the file that ``nodes`` names, if it names one."""
+    return next((os.fspath(part) for part in _parts(nodes) if _is_file(part)), None)
 
 
-def _is_path(given: object) -> bool:
+def _parts(nodes: Any) -> list[Any]:
+    """A list of dictionaries is one table. An array of pandas or NumPy is as good as a list."""
+    is_list = isinstance(nodes, list | tuple) or getattr(nodes, "ndim", 0) == 1
+    return list(nodes) if is_list and rows_of(nodes) is None else [nodes]
+
+
+def _is_file(given: object) -> bool:
     """A slip in a group must not be reported as a missing file."""
     if not isinstance(given, str) or re.match(r"\s*[0-9]+\s*:", given):
-        return False
+        return isinstance(given, os.PathLike)
     return os.path.exists(given) or given == "-" or ("=" not in given and bool(Path(given).suffix or "/" in given))  # noqa: PTH110
 
 
 def node_table(nodes: Any, columns: Mapping[str, str], *, needs_names: bool = False) -> NodeTable:
     """``needs_names`` is set if jobs name their nodes. Raises InputError."""
-    if (rows := rows_of(nodes)) is not None:
-        return read_nodes(_IN_MEMORY, as_csv(rows), columns, is_lenient=True, needs_names=needs_names)
+    given = _parts(nodes)
+    groups = [part for part in given if not _is_file(part) and rows_of(part) is None]
+    if len(given) - len(groups) > 1:
+        raise UsageError(f"`nodes` takes one file, and any groups such as {EXAMPLE}; put the nodes in one table")
     if (path := file_of(nodes)) is not None:
         table = _read_file(path, columns)
-        given = nodes if isinstance(nodes, list | tuple) else [nodes]
-        groups = [each for each in given if not (isinstance(each, os.PathLike) or _is_path(each))]
-        return with_added(table, _nodes_of_groups(groups)) if groups else table
-    table = NodeTable(nodes=_nodes_of_groups([nodes] if isinstance(nodes, str) else nodes))
-    refuse_node_columns(columns)
-    return table
+    elif rows := next(filter(None, map(rows_of, given)), None):
+        table = read_nodes(_IN_MEMORY, as_csv(rows), columns, is_lenient=True, needs_names=needs_names)
+    else:
+        table = NodeTable(nodes=_nodes_of_groups(groups))
+        refuse_node_columns(columns)
+        return table
+    return with_added(table, _nodes_of_groups(groups)) if groups else table
 
 
 def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
@@ -92,8 +97,8 @@ def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
         raise
 
 
-def _nodes_of_groups(groups: Any) -> tuple[Node, ...]:
-    if not (isinstance(groups, list | tuple) and all(isinstance(group, str) for group in groups)):
+def _nodes_of_groups(groups: Sequence[Any]) -> tuple[Node, ...]:
+    if not all(isinstance(group, str) for group in groups):
         kinds = "a file, a list of dictionaries, a DataFrame or a Cluster"
         raise UsageError(f"`nodes` must be like {EXAMPLE!r}, {kinds}")
     return cluster_of(groups).nodes

@@ -69,7 +69,7 @@ def read_input(
     trace: Jobs | None,
     settings: StrPath | None,
     steps_per_second: int,
-    throughputs: StrPath | None,
+    throughputs: StrPath | Table | None,
     gpu_type: str | None,
     nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
@@ -92,7 +92,7 @@ def read_inputs(
     trace: Jobs | None,
     settings: StrPath | None,
     steps_per_second: int,
-    throughputs: StrPath | None,
+    throughputs: StrPath | Table | None,
     gpu_type: str | None,
     nodes: Nodes,
     columns: Mapping[str, str] | None,
@@ -122,6 +122,7 @@ def read_inputs(
     if jobs is None and loaded is None:
         raise UsageError("no input; give a cluster, a trace or both")
     file, text = ("", "") if not isinstance(jobs, TableText) else jobs
+    of_rates = None if throughputs is None else table_text(throughputs, None, name="<throughputs>")
     setups = Setups(source, loaded or _machine(nodes, node_columns, file, text), system, shared_gpus=jobs is not None)
 
     def with_jobs(own: Loaded) -> SimulationInput:
@@ -130,7 +131,7 @@ def read_inputs(
         if isinstance(jobs, Workload):
             found, cluster = Trace(jobs), own.cluster
         else:
-            rates = None if throughputs is None else read_throughputs(os.fspath(throughputs), own.cluster, gpu_type)
+            rates = None if of_rates is None else read_throughputs(*of_rates, own.cluster, gpu_type)
             found = parse_trace(file, text, own.cluster, steps_per_second, rates, columns, has_queues=bool(loaded))
             cluster = with_queues_of(found.workload, own.cluster)
         if has_nodes and not given.settings.autoscaler:

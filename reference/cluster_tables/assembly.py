@@ -26,6 +26,7 @@ from reference.simulation.traces.fit import size_warnings, trace_warnings, with_
 from reference.simulation.traces.machine import without_other_resources
 from reference.simulation.traces.queues import with_queues_of
 from reference.simulation.traces.read import is_trace
+from reference.simulation.traces.rows import UNREADABLE_ROWS
 from reference.simulation.traces.slurm import is_sacct
 
 _NOT_SLURM: Final = Caveat(
@@ -113,7 +114,7 @@ def _with_jobs(cluster: Cluster, jobs: CurrentJobs, file: str) -> Assembled:
         caveats.insert(0, _NOT_SLURM)
         if running and waiting and not (jobs.slurm and jobs.slurm.shows_requeue):
             caveats.append(_UNKNOWN_REQUEUE)
-    unread = dict.fromkeys(caveat.subject for caveat in trace.caveats if caveat.is_about_input)
+    unread = dict.fromkeys(caveat.subject for caveat in trace.caveats if caveat.subject == UNREADABLE_ROWS)
     cluster = replace(cluster, caveats=tuple(caveats), unread_work=(*cluster.unread_work, *unread))
     warnings = (InputWarning(note.text) if isinstance(note, Omission) else note for note in notes)
     return Assembled(

@@ -1,10 +1,10 @@
-"""CSV as programs and spreadsheets write it: commas, semicolons or tabs, title rows, empty rows and extra columns."""
+"""CSV as programs and spreadsheets write it: commas, semicolons or tabs, with titles, notes and extra columns."""
 
 from __future__ import annotations
 
 import csv
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Final
@@ -14,6 +14,11 @@ from reference.parsing.document import Field, ManifestError, row_field
 _TOTALS: Final = frozenset({"total", "totals", "grand total"})
 MAX_TITLE_LINES: Final = 20
 _MIN_KNOWN_COLUMNS: Final = 3
+_COMMENT: Final = re.compile(r"# \D")
+_NOTE: Final = re.compile(r"#.*|\(.*\)|.*: .*|.* .*[.:]")
+"""A lone cell that is plainly no name, such as ``Source: our cluster`` or ``(12 rows)``."""
+_MEASURES: Final = frozenset({"ms", "s", "min", "h", "kb", "mb", "gb", "tb", "kib", "mib", "gib", "tib"})
+_COUNTS: Final = re.compile("-|#|%|count|(byte|card|core|v?cpu|gpu|node|pod)s?")
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,13 +94,27 @@ def lines_of(text: str) -> list[str]:
 
 
 def cells_by_line(file: str, text: str, head: Header) -> Iterator[tuple[int, list[str]]]:
-    """Yield each row below the header that is not empty. Raise ManifestError."""
+    """Yield each row below the header, except empty ones, notes and a row of units. Raise ManifestError."""
     lines = (f"{line}\n" for line in lines_of(text)[head.line :])  # a quoted cell keeps its line breaks
     reader = csv.reader(lines, strict=True, delimiter=head.delimiter, skipinitialspace=True)
     try:
         for record in reader:
             cells = [cell.strip() for cell in record]
-            if any(cells):
+            if any(cells) and not _is_note(cells) and not (reader.line_num == 1 and _are_units(cells, head)):
                 yield head.line + reader.line_num, cells
     except csv.Error as error:
         raise ManifestError(f"invalid CSV: {error}", "", file, head.line + reader.line_num) from None
+
+
+def _is_note(cells: Sequence[str]) -> bool:
+    return bool(_COMMENT.match(cells[0]) if any(cells[1:]) else _NOTE.fullmatch(cells[0]))
+
+
+def _are_units(cells: Sequence[str], head: Header) -> bool:
+    """A unit that contradicts its column, such as MiB below ``memory_gib``, must not pass unnoticed."""
+    for column, cell in zip(head.columns, cells, strict=False):
+        unit, of_column = cell.strip("[]()").lower(), _normalized(column).rpartition("_")[2]
+        agrees = unit in _MEASURES and (unit == of_column or of_column not in _MEASURES)
+        if unit and not (agrees or _COUNTS.fullmatch(unit)):
+            return False
+    return True

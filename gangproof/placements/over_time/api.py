@@ -57,7 +57,7 @@ def compare_over_time(
     strict: bool = False,
     time_limit: float | None = None,
     steps_per_second: int = 10,
-    throughputs: StrPath | None = None,
+    throughputs: StrPath | Table | None = None,
     gpu_type: str | None = None,
     system: str | None = None,
     backend: str = "loky",

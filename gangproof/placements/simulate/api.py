@@ -147,7 +147,7 @@ def simulate_cluster(
     steps_per_second: int = 10,
     log: StrPath | None = None,
     system: str | None = None,
-    throughputs: StrPath | None = None,
+    throughputs: StrPath | Table | None = None,
     gpu_type: str | None = None,
     time_limit: float | None = None,
     nodes: Nodes = (),

@@ -14,6 +14,7 @@ from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.manifests.openb import GPU, MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces import values
+from reference.simulation.traces.lookalikes import resource_columns
 from reference.simulation.traces.rows import (
     NO_REQUEST,
     Converted,
@@ -127,12 +128,26 @@ def read_mapped(
     layout = replace(layout, keeps_queues=not has_queues)
     read = read_layout(file, tables.records(file, text, head, names), layout, cluster, head.delimiter)
     unread = [name for name in head.columns if name and name not in names]
-    if reads_times or not unread:
-        return read
     note = f"only the mapped columns are read, and not {sample(unread, 8)}"
-    if fields := [name for name in unread if name.lower() in _UNITS.keys() - {*given, *_TIMES}]:
-        note += "; to use more, add --column " + ",".join(f"{name.lower()}={name}" for name in fields)
-    return read.with_warning(note, file)
+    fields = {name.lower(): name for name in unread if name.lower() in _UNITS.keys() - {*given, *_TIMES}}
+    if fields:
+        note += "; to use more, add --column " + ",".join(f"{field}={name}" for field, name in fields.items())
+    neutral = {name: cell for name in unread if (cell := _neutral_cell(name.lower(), given, cluster)) is not None}
+    rows = (row for _, row in tables.records(file, text, head, neutral) if not isinstance(row, int))
+    if neutral and any(cell not in ("", neutral[name]) for row in rows for name, cell in row.items()):
+        return read.with_doubt(note, file)
+    return read.with_warning(note, file) if unread and not reads_times else read
+
+
+def _neutral_cell(column: str, given: Collection[str], cluster: Cluster) -> str | None:
+    """For a column of our own table that the mapping lacks, return the only value that asks for nothing more."""
+    if column in ("node_selector", "topology"):
+        return ""
+    if column == "members":
+        return "1" if column not in given and _PER_MEMBER.keys() & given else None
+    field = column.removesuffix("_gib")
+    is_offered = column in resource_columns({name for node in cluster.nodes for name in node.capacity})
+    return "0" if is_offered and field not in given and f"total_{field}" not in given else None
 
 
 def _layout_of_waiting_jobs(columns: Mapping[str, Column]) -> Layout:
@@ -188,7 +203,6 @@ def _submission(row: Row, columns: Mapping[str, Column], gangs: _Gangs) -> Submi
         raise NoJob("it never started")
     if "end" in cells and values.is_unknown(cells["end"]):
         raise NoJob("it has not ended")
-    arrival = instant("arrival") if "arrival" in columns else 0
     if "arrival" not in columns:
         duration = 1
     elif "duration" in cells:
@@ -197,12 +211,17 @@ def _submission(row: Row, columns: Mapping[str, Column], gangs: _Gangs) -> Submi
         duration = instant("end") - instant("start")
     if duration < 1:
         raise NoJob("it ends before it starts" if duration else "its duration is 0")
+    try:
+        arrival = instant("arrival") if "arrival" in columns else 0
+        groups = gangs.of(cells)
+    except NoJob as error:  # the job has run, so it has taken room
+        raise (error if error.cause == NO_REQUEST else error.as_unreadable()) from None
     requested = values.estimate(cells["requested"], *columns["requested"]) if "requested" in cells else None
     priority = 0
     if text := cells.get("priority"):
         priority = values.count(text.removeprefix("-"), columns["priority"].name) * (-1 if text[0] == "-" else 1)
     name, tenant = cells.get("name", ""), cells.get("queue", "")
-    return Submission(name, gangs.of(cells), arrival, duration, tenant, priority, requested)
+    return Submission(name, groups, arrival, duration, tenant, priority, requested)
 
 
 class _Gangs:

@@ -32,6 +32,11 @@ def is_gavel(text: str) -> bool:
     return _columns(text) is not None
 
 
+def may_be_any_table(file: str, text: str) -> bool:
+    """Return whether nothing but a name and three numbers with tabs suggests Gavel."""
+    return _columns(text) == COLUMNS and not text.startswith(COLUMNS[0]) and ".trace" not in file
+
+
 def _columns(text: str) -> tuple[str, ...] | None:
     cells = text.partition("\n")[0].split("\t")
     for columns in map(str.split, _PUBLISHED):

@@ -17,7 +17,7 @@ from reference.manifests.openb import MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces.values import is_unknown
 
-_COLUMNS: Final = ("gpu[ _-]?model", "gpu[ _-]?type", "model")
+_COLUMNS: Final = ("gpu[ _-]?model", "gpu[ _-]?(type|product)", "accelerator([ _-]?type)?", "model")
 _LABELS: Final = (MODEL_LABEL, "nvidia.com/gpu.product")
 _LIKE_A_MODEL: Final = re.compile(r"[a-z] ?\d")
 """As in T4 and RTX 4090, but not in ``shared``."""

@@ -14,11 +14,11 @@ from reference.parsing.document import Field, ManifestError, json_field
 from reference.parsing.files import decode, read_bytes
 from reference.parsing.memory import collector_paused
 from reference.simulation.traces.columns import read_mapped
-from reference.simulation.traces.gavel import is_gavel, read_gavel_with
+from reference.simulation.traces.gavel import is_gavel, may_be_any_table, read_gavel_with
 from reference.simulation.traces.gpu_logs import is_helios, is_openb, is_spot, read_helios, read_openb_pods, read_spot
 from reference.simulation.traces.native import read_native_trace
 from reference.simulation.traces.queues import leaves_by_name, new_leaf, with_queues_of
-from reference.simulation.traces.rows import Converted, Skipped
+from reference.simulation.traces.rows import Converted
 from reference.simulation.traces.slurm import is_sacct, is_sacct_without_header, missing_header, read_sacct
 from reference.simulation.traces.swf import is_swf, read_swf
 from reference.simulation.traces.tables import is_table, read_table
@@ -43,7 +43,7 @@ class Trace:
     lines: tuple[int, ...] = field(default=(), kw_only=True)
     """The line of each job, if the format is a table."""
     caveats: tuple[Caveat, ...] = field(default=(), kw_only=True)
-    """They are about the rows that may be jobs, but cannot be read."""
+    """They are about the rows and columns that may matter, but are not read."""
 
     def error(self, problem: Problem, file: str) -> InputError:
         """Return the error for ``problem``, with its position in the file."""
@@ -168,12 +168,9 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, read
         return Trace(read_native_trace(root), root=root)
     if is_openb(text):
         return _converted(read_openb_pods(file, text, cluster), has_cards=True)
-    if is_table(text) or not (reads_times or is_trace(text)):
-        skipped = Skipped(file, is_log=reads_times)
-        workload, warnings, rows = read_table(file, text, cluster, skipped, reads_times=reads_times)
-        lines = tuple(at.line for row in rows if (at := row.document.nearest(())))
-        caveats = skipped.caveats(len(rows))
-        return Trace(workload, warnings, rows=rows, skipped=skipped.causes.total(), lines=lines, caveats=caveats)
+    if is_table(text) or not (reads_times or (is_trace(text) and not may_be_any_table(file, text))):
+        found, rows = read_table(file, text, cluster, reads_times=reads_times)
+        return replace(_converted(found), rows=rows)
     if is_helios(text):
         return _converted(read_helios(file, text, cluster))
     if is_spot(text):

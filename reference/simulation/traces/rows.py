@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Final, TypeVar
 
@@ -24,6 +24,7 @@ from reference.simulation.workload import Job, Workload
 R = TypeVar("R")
 Row = dict[str, str]
 UNREADABLE_ROWS: Final = "unreadable rows"
+UNREAD_COLUMN: Final = "unread column"
 NO_REQUEST: Final = "it asks for no resources"
 
 
@@ -54,6 +55,11 @@ class Converted:
     def with_warning(self, text: str, file: str) -> Converted:
         """Return the same with one more warning."""
         return replace(self, warnings=(*self.warnings, InputWarning(text, file)))
+
+    def with_doubt(self, text: str, file: str) -> Converted:
+        """Return the same with something left out that may keep any job from starting."""
+        caveat = Caveat(UNREAD_COLUMN, str(InputWarning(text, file)), is_about_input=True)
+        return replace(self.with_warning(text, file), caveats=(*self.caveats, caveat))
 
     def with_assumption(self, text: str, file: str) -> Converted:
         """Return the same with a way in which the jobs differ from those of the log. The answer lists it."""
@@ -117,10 +123,15 @@ def prepare_waiting_job(row: Row, requests: Mapping[str, tuple[str, Unit]], memb
     refuse_unit(row.get(members, ""), members)
     for column, (resource, unit) in requests.items():
         row[column] = without_unit(row[column], column, resource, unit)
-    if any(row[column] for column in requests):
-        row.update((column, "0") for column in requests if not row[column])
+    fill_empty_requests(row, requests)
     if row.get(members) == "":
         row[members] = "1"
+
+
+def fill_empty_requests(row: Row, requests: Collection[str]) -> None:
+    """An empty amount is 0, unless the row has none at all."""
+    if any(row[column] for column in requests):
+        row.update((column, "0") for column in requests if not row[column])
 
 
 def convert(

@@ -3,15 +3,15 @@
 It has one job per line, with the columns ``NEEDED`` and any of ``OPTIONAL``. Any other column of amounts is a member's
 request in base units, and ``cpu`` means ``vcore``. A column of ``_WHOLE_UNITS`` may replace the one in base units.
 
-Jobs that only wait need neither times nor names, and an empty amount is 0. With no time to tell a table by, any CSV
-file gets here, so a column that would give a wrong answer is refused with the name that it should have.
+An empty amount is 0, and jobs that only wait need neither times nor names. A column that looks like one that we read is
+refused with the name that it should have. One that seems to choose among the nodes puts its jobs in doubt.
 """
 
 from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.cluster.node import Constraints, Toleration
@@ -32,7 +32,15 @@ from reference.simulation.traces.lookalikes import (
     resource_columns,
 )
 from reference.simulation.traces.queues import round_robin_queues
-from reference.simulation.traces.rows import Row, Skipped, prepare_waiting_job, whole_row
+from reference.simulation.traces.rows import (
+    Converted,
+    Row,
+    Skipped,
+    fill_empty_requests,
+    prepare_waiting_job,
+    whole_row,
+)
+from reference.simulation.traces.unread_columns import doubts_about_columns
 from reference.simulation.traces.values import (
     Ambiguous,
     NoJob,
@@ -50,6 +58,8 @@ OPTIONAL = ("members", "min_members", "topology", "queue", "weight", "priority_v
 _LABEL = re.compile(r"(?i)|#|.* .*|(.*_)?(id|index|row|number|priority|year|time|timestamp|ms)")
 """Columns that may hold numbers but are not resources."""
 _TIMES = ("arrival_ms", "duration_ms", "requested_ms")
+_NO_DURATION = "its duration is 0"
+"""Such a row is harmless. Any other that is skipped would have taken room."""
 _WHOLE_UNITS = {
     "arrival_s": ("arrival_ms", 1000),
     "duration_s": ("duration_ms", 1000),
@@ -73,18 +83,15 @@ def is_table(text: str) -> bool:
     return set(NEEDED) <= {_WHOLE_UNITS[each][0] if each in _WHOLE_UNITS else each for each in columns}
 
 
-def read_table(
-    file: str, text: str, cluster: Cluster, skipped: Skipped, *, reads_times: bool = True
-) -> tuple[Workload, tuple[InputWarning, ...], tuple[Field, ...]]:
-    """Return the jobs in file order, warnings, and the row of each job. Raises InputError."""
-    queues = round_robin_queues(cluster)
+def read_table(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tuple[Converted, tuple[Field, ...]]:
+    """Return the jobs in file order, and the row of each. Raises InputError."""
+    queues, skipped = round_robin_queues(cluster), Skipped(file, is_log=reads_times)
     head, sources, models, notes = _columns(file, text, cluster, reads_times=reads_times)
     numbers = ["members", *(column for column, _ in sources.values())]
-    shared = [*OPTIONAL, *(column for name, (column, _) in sources.items() if name not in _TIMES)]
-    shared += [models.name] if models else []
+    units = {column: (name, unit) for name, (column, unit) in sources.items() if name not in _TIMES}
+    shared = [*OPTIONAL, *units, *([models.name] if models else [])]
     limit, limit_unit = sources.get("requested_ms", ("", 1))
-    units = {column: (name, unit) for name, (column, unit) in sources.items()}
-    jobs, rows = list[Job](), list[Field]()
+    jobs, rows = dict[int, Job](), list[Field]()
     names, repeats = set[str](), list[str]()
     gangs: dict[object, Application] = {}  # most rows differ only in their names and times
     for line, record in tables.records(file, text, head, {"name", *shared, *numbers}):
@@ -94,14 +101,17 @@ def read_table(
                 raise Unreadable("it has no name")
             arrival, duration = 0, 1
             if reads_times:
-                arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"], least=1)
+                arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"])
+                if not duration:
+                    raise NoJob(_NO_DURATION)
+                fill_empty_requests(row, units)
             else:
                 prepare_waiting_job(row, units, "members")
             requested = estimate(row[limit], limit, "ms" if limit_unit == 1 else "s") if limit else None
             key = tuple(map(row.get, shared))
             like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources, models))
         except NoJob as error:
-            skipped.add(line, error)
+            skipped.add(line, error if error.cause == _NO_DURATION else error.as_unreadable())
             continue
         if row["name"] in names and not reads_times:
             repeats.append(row["name"])
@@ -109,7 +119,7 @@ def read_table(
         names.add(row["name"])
         queue = like.queue or next(queues)
         application = Application(row["name"], queue, like.task_groups, len(jobs), like.weight, priority=like.priority)
-        jobs.append(Job(application, arrival, (duration,), requested_ms=requested))
+        jobs[line] = Job(application, arrival, (duration,), requested_ms=requested)
         rows.append(row_field(file, line, row))
     requests = [each.task_groups[0].min_resource for each in gangs.values()]
     if not reads_times:
@@ -118,7 +128,11 @@ def read_table(
     if repeats:
         notes.append(f"rows repeat the name {sample(list(dict.fromkeys(repeats)), 3)}; each is a separate job")
     warnings = (*(InputWarning(note, file, head.line) for note in notes), *skipped.warnings(len(jobs)))
-    return Workload(tuple(jobs)), warnings, tuple(rows)
+    unread = [column for column in head.columns if column not in ("name", *shared, *numbers)]
+    unread = [column for column in unread if head.columns.count(column) == 1 and not _LABEL.fullmatch(column)]
+    caveats = (*skipped.caveats(len(jobs)), *doubts_about_columns(file, text, head, unread, jobs, cluster))
+    workload = Workload(tuple(jobs.values()))
+    return Converted(workload, warnings, skipped.causes.total(), lines=tuple(jobs), caveats=caveats), tuple(rows)
 
 
 def _columns(
@@ -154,14 +168,17 @@ def _columns(
             if sources.setdefault(name, (column, unit))[0] != column:
                 notes.append(f"ignoring the column {column!r}: using {sources[name][0]!r}")
     ignored = [column for column in head.columns if column and column not in (*known, *others)]
+    understood = [name for name in sources if name not in others or "/" in name]
+    lacking = resource_columns(offered) - resource_columns(understood)
     if reads_times:
+        _refuse_lookalikes(file, text, head, known, lacking, lambda: "")
         notes += [f"ignoring the column {column!r}: it is not a resource" for column in ignored]
         return head, sources, models, notes
     sources = {name: source for name, source in sources.items() if name not in _TIMES}
     if not sources:
         raise _no_request(file, text, cluster, head.columns, head.line)
     sources |= _with_kubernetes_units(file, text, head, sources)
-    _refuse_lookalikes(file, text, cluster, head, known, lacking=resource_columns(offered) - resource_columns(sources))
+    _refuse_lookalikes(file, text, head, known, lacking, lambda: _mapping_advice(file, text, cluster, head.columns))
     if ignored:
         notes.append(f"ignoring the column{'s' * (len(ignored) > 1)} {sample(ignored, 8)}")
     if "gpu_model" in ignored:
@@ -188,7 +205,7 @@ def _header_without_times(file: str, text: str, cluster: Cluster, known: Sequenc
 
 
 def _refuse_lookalikes(
-    file: str, text: str, cluster: Cluster, head: tables.Header, known: Sequence[str], lacking: set[str]
+    file: str, text: str, head: tables.Header, known: Sequence[str], lacking: set[str], or_else: Callable[[], str]
 ) -> None:
     """Raise InputError for a column of amounts that seems to stand for members, or for a column in ``lacking``."""
     advice = {}
@@ -204,8 +221,7 @@ def _refuse_lookalikes(
     for _, row in tables.records(file, text, head, advice):
         for column, what_to_do in advice.items():
             if not isinstance(row, int) and is_amount(row[column]):
-                mapping = _mapping_advice(file, text, cluster, head.columns)
-                problem = f"the column {column!r} is not read; {what_to_do}{mapping}. If not, remove it"
+                problem = f"the column {column!r} is not read; {what_to_do}{or_else()}. If not, remove it"
                 raise InputError(problem, "", file, head.line)
 
 
@@ -307,8 +323,8 @@ def _words(row: Row, column: str) -> list[str]:
     return row.get(column, "").replace(",", " ").split()
 
 
-def _amount(row: Row, column: str, unit: int, least: int = 0) -> int:
-    return _whole(row, column, least) if unit == 1 else amount(row[column], column, unit, least)
+def _amount(row: Row, column: str, unit: int) -> int:
+    return _whole(row, column, 0) if unit == 1 else amount(row[column], column, unit)
 
 
 def _whole(row: Row, column: str, least: int, default: int | None = None) -> int:
@@ -320,7 +336,5 @@ def _whole(row: Row, column: str, least: int, default: int | None = None) -> int
         refuse_grouped_digits(text, column)
         if number is None and re.fullmatch(r"[0-9]*[.,][0-9]+", text):
             raise Ambiguous(f"{column} needs whole numbers; only {', '.join(_WHOLE_UNITS)} take fractions", text)
-        if number == 0 and column in _TIMES:
-            raise NoJob(f"{column} is 0")
         raise Unreadable(f"{column} is not a whole number, {least} or more", text)
     return number

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from fractions import Fraction
-from pathlib import Path
 from typing import Final
 
 from reference.cluster import Cluster
@@ -12,7 +11,6 @@ from reference.errors import InputError
 from reference.manifests.openb import MODEL_LABEL
 from reference.parsing import tables
 from reference.parsing.document import Field, json_field
-from reference.parsing.files import read_text
 
 _NEEDED: Final = ("job_type", "scale_factor", "steps_per_second")
 _COLUMNS: Final = ("gpu", *_NEEDED)
@@ -22,9 +20,8 @@ Throughputs = dict[tuple[str, int], Fraction]
 """By job type and scale factor."""
 
 
-def read_throughputs(path: Path | str, cluster: Cluster, gpu_type: str | None = None) -> Throughputs:
+def read_throughputs(file: str, text: str, cluster: Cluster, gpu_type: str | None = None) -> Throughputs:
     """Return the rates on ``gpu_type``, by default the only type of the table or of the nodes. Raises InputError."""
-    file, text = str(path), read_text(Path(path))
     by_type = _of_json(json_field(text, file)) if text.lstrip()[:1] == "{" else _of_table(file, text, gpu_type)
     if gpu_type is None and len(by_type) == 1:
         return next(iter(by_type.values()))

@@ -65,6 +65,10 @@ class NoJob(Exception):
     def __init__(self, cause: str, example: str | None = None) -> None:
         self.cause, self.example = cause, example
 
+    def as_unreadable(self) -> NoJob:
+        """Return the error for a row that is a job all the same."""
+        return Unreadable(self.cause, self.example) if type(self) is NoJob else self
+
 
 class Unreadable(NoJob):
     """A row may well be a job, but we cannot read it. An answer without it is in doubt."""

@@ -360,3 +360,74 @@ def test_each_command_warns_that_a_file_without_submitted_goes_by_name(table, ca
         gang.pop("submitted", None)
     run([command, table(json.dumps(cluster), "listed.json")])
     assert "take job10 before job9" in " ".join("".join(capsys.readouterr()).split())
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        CSV.replace("\n", "\n,-,GPUs\n", 1),
+        CSV + "\nSource: our cluster\n",
+        CSV + ",,\n(4 rows),,\n",
+        CSV.replace("big1", "# small,1,1\n# The large ones\nbig1"),
+    ],
+    ids=["units", "source", "count", "comments"],
+)
+def test_rows_that_describe_the_table_are_no_jobs(table, text):
+    result = first_fit(table(text))
+    assert (result.placement.admitted, list(result.placement.pending), result.doubts) == (FIRST_THREE, ["big2"], {})
+
+
+@pytest.mark.parametrize(
+    "text", ["name,gpus,memory_gib\n,-,MiB\na,1,512\n", "name,gpus\na,1\nlarge job,\n", "a\t1\t8\t4\nb\t2\t4\t4\n"]
+)
+def test_a_contradicting_unit_a_job_without_amounts_and_a_lost_header_are_refused(table, text):
+    with pytest.raises(UserError):
+        first_fit(table(text))
+
+
+@pytest.mark.parametrize(
+    ("column", "cell", "doubted"),
+    [("pool", "x", ["a"]), ("selector", "pool=x", ["a"]), ("vram", 80, ["a"]), ("pool", "mine", []), ("site", "s", [])],
+)
+def test_an_unread_column_that_may_choose_nodes_is_a_doubt_for_its_rows(column, cell, doubted):
+    nodes = [
+        {"gpus": 8, "memory_gib": 9, "pool": pool, "vram": vram, "site": "s"} for pool, vram in [("x", 40), ("y", 80)]
+    ]
+    jobs = [{"name": "a", "gpus": 1, "memory_gib": 1, column: cell}, {"name": "b", "gpus": 1}]
+    assert list(first_fit(jobs, nodes).doubts) == list(gangproof.place(jobs, nodes=nodes).doubts) == doubted
+
+
+@pytest.mark.parametrize(
+    ("more", "is_in_doubt"),
+    [({"members": 3}, True), ({"members": 1}, False), ({"memory_gib": 9}, False), ({"cpus": 9}, True)],
+)
+def test_a_mapping_that_forgets_a_usual_column_is_a_doubt(more, is_in_doubt):
+    result = first_fit([{"n": 8, **more}], "2:gpu=8,cpu=8", columns={"gpus": "n"})
+    assert bool(result.doubts) == is_in_doubt
+
+
+ROW = {"name": "a", "arrival_s": 0, "duration_s": 5, "gpus": 8}
+
+
+def test_a_trace_reads_its_cells_and_columns_like_a_table_of_waiting_jobs():
+    def simulated(*rows, **options):
+        return gangproof.simulate_cluster(list(rows), "first-fit", nodes="1:gpu=8,cpu=8", **options)
+
+    only_cpus = {**ROW, "name": "b", "gpus": None, "cpus": 1}
+    assert [job.name for job in simulated(ROW, only_cpus).run.jobs] == ["a", "b"]
+    assert simulated(
+        ROW, only_cpus, columns={"arrival": "arrival_s:s", "duration": "duration_s:s", "gpus": "gpus"}
+    ).doubts
+    assert not simulated(ROW, {**ROW, "name": "b", "duration_s": 0}).doubts
+    with pytest.raises(UserError, match="replicas"):
+        simulated({**ROW, "replicas": 2})
+
+
+def test_a_dataframe_takes_groups_beside_it_and_gives_throughputs(table):
+    assert len(first_fit(JOBS, [pd.DataFrame({"gpus": [8]}), "2:gpu=8"]).cluster.nodes) == 3
+    assert len(first_fit(JOBS, pd.Series(["2:gpu=8"]).unique()).cluster.nodes) == 2
+    rates = pd.DataFrame({"job_type": ["A"], "scale_factor": [1], "steps_per_second": [50]})
+    result = gangproof.simulate_cluster(table("A\t100\t0\t1\n", "a.trace"), "first-fit", nodes=NODES, throughputs=rates)
+    assert [job.ended for job in result.run.jobs] == [2000]
+    with pytest.raises(UserError, match="DataFrame is no input"):
+        gangproof.explain_pending(rates)

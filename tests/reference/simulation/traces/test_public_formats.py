@@ -131,7 +131,7 @@ def test_an_archive_must_hold_one_trace(tmp_path):
 def test_gavel_is_read_as_published(tmp_path, line):
     table = tmp_path / "throughputs.json"
     table.write_text("""{"v100": {"('A (b 8)', 2)": {"null": 2.5, "('B', 2)": [1, 1]}}, "v100_unconsolidated": {}}""")
-    (job,) = read(tmp_path, line, throughputs=read_throughputs(table, CLUSTER)).workload.jobs
+    (job,) = read(tmp_path, line, throughputs=read_throughputs(str(table), table.read_text(), CLUSTER)).workload.jobs
     assert (job.arrival, job.durations, job.application.members) == (6_000, (40_000,), 2)
 
 
@@ -139,16 +139,16 @@ def test_gavel_is_read_as_published(tmp_path, line):
 def test_bad_throughputs_are_refused_with_their_line(tmp_path, jobs):
     (table := tmp_path / "t.json").write_text(f'{{\n"v100": {jobs}}}')
     with pytest.raises(InputError, match=r"t\.json:2"):
-        read_throughputs(table, CLUSTER)
+        read_throughputs(str(table), table.read_text(), CLUSTER)
 
 
 @pytest.mark.parametrize(("gpu_type", "durations"), [(None, [40_000, 10_000]), ("K80", [200_000])])
 def test_gavel_takes_durations_from_throughputs(tmp_path, gpu_type, durations):
     table = tmp_path / "throughputs.csv"
     table.write_text("gpu,job_type,scale_factor,steps_per_second\nk80,A,1,0.5\nk80,A,2,0\nv100,A,1,2.5\nv100,A,2,10\n")
-    rates = read_throughputs(table, CLUSTER, gpu_type)
+    rates = read_throughputs(str(table), table.read_text(), CLUSTER, gpu_type)
     trace = read(tmp_path, "A\t100\t0\t1\nA\t100\t1\t2\nB\t100\t2\t1\n", throughputs=rates)
     assert [job.durations[0] for job in trace.workload.jobs] == durations
     assert trace.skipped == 3 - len(durations)
     with pytest.raises(InputError, match="k80, v100"):
-        read_throughputs(table, CLUSTER, "h100")
+        read_throughputs(str(table), table.read_text(), CLUSTER, "h100")
