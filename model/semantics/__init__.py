@@ -13,7 +13,6 @@ from __future__ import annotations
 
 import enum
 import itertools
-from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
@@ -23,8 +22,6 @@ from model.language import (
     Expr,
     Location,
     Machine,
-    Property,
-    PropertyKind,
     SpecError,
     Update,
     describe_domain,
@@ -33,10 +30,8 @@ from model.language.machine.passes import Pass, passes
 from model.language.terms.components import Cell
 from model.language.terms.definitions import Definition
 from model.language.terms.listed import argument_values
-from model.language.terms.properties import NO_FAULT
 from model.results.trace import NamedState, Step, Trace, named_state
 from model.semantics.expressions import Environment, Meanings, State
-from model.semantics.liveness import violations
 
 
 @dataclass(frozen=True, slots=True)
@@ -281,133 +276,4 @@ class Semantics:
         return states, [self.instances.index(i) for i in instances]
 
 
-@dataclass(slots=True)
-class Explored:
-    """The result of `explore`.
-
-    ``distance`` has each state's depth, in order of discovery. ``violated`` has the length of a shortest counterexample
-    to each violated property, built-in ones included; for liveness, that of a shortest stem. ``reached`` has the same
-    for each `sometimes`. ``unreached_premises`` names properties with a premise that never holds. ``idle`` counts the
-    steps that change nothing, by action, and ``stuck`` has the depth of each non-terminal state with only such steps.
-    """
-
-    distance: dict[State, int] = field(default_factory=dict)
-    transitions: int = 0
-    fired: dict[str, int] = field(default_factory=dict)
-    violated: dict[str, int] = field(default_factory=dict)
-    reached: dict[str, int] = field(default_factory=dict)
-    unreached_premises: set[str] = field(default_factory=set)
-    idle: dict[str, int] = field(default_factory=dict)
-    stuck: list[int] = field(default_factory=list)
-    undecided: set[str] = field(default_factory=set)
-    """The liveness properties that fail only in runs which stop at an invalid step."""
-
-    @property
-    def depth(self) -> int:
-        """Steps to the farthest state."""
-        return max(self.distance.values(), default=0)
-
-
-def explore(machine: Machine, max_states: int = 1_000_000) -> Explored:
-    """Breadth-first over every reachable state. OverflowError past ``max_states``: this is for small machines."""
-    return _BreadthFirst(machine, max_states).run()
-
-
-class _BreadthFirst:
-    """One exploration. It checks each kind of property in the plainest way."""
-
-    def __init__(self, machine: Machine, max_states: int) -> None:
-        self._semantics, self._properties, self._max_states = Semantics(machine), machine.properties, max_states
-        names = [a.name for a in machine.actions]
-        self._result = Explored(fired=dict.fromkeys(names, 0), idle=dict.fromkeys(names, 0))
-        self._premises_left = {(p.name, i) for p in machine.properties for i in range(len(p.premises))}
-        self._predecessors: dict[State, set[State]] = {}
-        self._queue: deque[State] = deque()
-
-    def run(self) -> Explored:
-        result = self._result
-        for state in self._semantics.initial_states():
-            self._visit(state, 0)
-        while self._queue:
-            self._expand(self._queue.popleft())
-        for p in self._properties:
-            if p.kind is PropertyKind.POSSIBLE:
-                self._check_possible(p)
-        if any(p.kind.is_liveness for p in self._properties):
-            result.violated.update(violations(self._semantics, result.distance))
-            if result.violated.keys() & NO_FAULT:
-                suspects = violations(self._semantics, result.distance, ignores_invalid=True)
-                result.undecided = suspects.keys() - result.violated.keys()
-        result.unreached_premises = {name for name, _ in self._premises_left}
-        return result
-
-    def _violate(self, name: str, steps: int) -> None:
-        self._result.violated.setdefault(name, steps)
-
-    def _note_premises(self, kind: PropertyKind, state: State, after: State | None) -> None:
-        for p in self._properties:
-            for i, premise in enumerate(p.premises):
-                is_open = p.kind is kind and (p.name, i) in self._premises_left
-                if is_open and self._semantics.evaluate(premise, state, {}, after):
-                    self._premises_left.discard((p.name, i))
-
-    def _visit(self, state: State, steps: int) -> None:
-        """Queue a state if it is new, and check the properties of single states."""
-        s, result = self._semantics, self._result
-        if state in result.distance:
-            return
-        if len(result.distance) >= self._max_states:
-            raise OverflowError(f"more than {self._max_states} states")
-        result.distance[state] = steps
-        self._queue.append(state)
-        self._note_premises(PropertyKind.ALWAYS, state, None)
-        self._note_premises(PropertyKind.LEADS_TO, state, None)
-        self._note_premises(PropertyKind.FINITELY_OFTEN, state, None)
-        for p in self._properties:
-            if p.kind is PropertyKind.ALWAYS and not s.evaluate(p.condition, state, {}):
-                self._violate(p.name, steps)
-            if p.kind is PropertyKind.SOMETIMES and p.name not in result.reached and s.evaluate(p.condition, state, {}):
-                result.reached[p.name] = steps
-
-    def _expand(self, state: State) -> None:
-        """Take every enabled step, and check for deadlock and the properties of steps."""
-        s, result = self._semantics, self._result
-        steps = result.distance[state] + 1
-        enabled = [i for i in s.instances if s.is_enabled(i, state)]
-        if not enabled and not s.is_terminal(state):
-            self._violate("deadlock_free", steps - 1)
-        idle = 0
-        for instance in enabled:
-            result.transitions += 1
-            result.fired[instance.action.name] += 1
-            new = s.fire(instance, state)
-            if isinstance(new, Fault):
-                self._violate(new.kind.value, steps)
-                continue
-            if new == state:
-                idle += 1
-                result.idle[instance.action.name] += 1
-            self._note_premises(PropertyKind.STEP, state, new)
-            for p in self._properties:
-                if p.kind is PropertyKind.STEP and not s.evaluate(p.condition, state, {}, new):
-                    self._violate(p.name, steps)
-            self._predecessors.setdefault(new, set()).add(state)
-            self._visit(new, steps)
-        if enabled and idle == len(enabled) and not s.is_terminal(state):
-            result.stuck.append(steps - 1)
-
-    def _check_possible(self, p: Property) -> None:
-        """Search backwards from the states in which the property holds. It is violated in those that remain."""
-        distance = self._result.distance
-        goal = [state for state in distance if self._semantics.evaluate(p.condition, state, {})]
-        can_reach = set(goal)
-        while goal:
-            for before in self._predecessors.get(goal.pop(), ()):
-                if before not in can_reach:
-                    can_reach.add(before)
-                    goal.append(before)
-        if stuck := [steps for state, steps in distance.items() if state not in can_reach]:
-            self._violate(p.name, min(stuck))
-
-
-__all__ = ["Environment", "Explored", "Fault", "FaultKind", "Instance", "NamedState", "Semantics", "State", "explore"]
+__all__ = ["Environment", "Fault", "FaultKind", "Instance", "NamedState", "Semantics", "State"]

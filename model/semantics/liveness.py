@@ -20,19 +20,15 @@ such runs violate a property, it is undecided.
 from __future__ import annotations
 
 import itertools
-from collections import deque
-from collections.abc import Iterator, Mapping, Sequence, Set
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from model.language import Fairness, Machine, Property, PropertyKind
 from model.results.trace import Trace
 
 if TYPE_CHECKING:
     from model.semantics import Instance, Semantics, State
-
-Steps: TypeAlias = "Mapping[State, Sequence[tuple[int, State]]]"
-"""From each state the steps that change it: the instance's number and the state after it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,34 +67,6 @@ def counted_instances(instances: Sequence[Instance], claim: Property) -> frozens
     return frozenset(number for number, instance in enumerate(instances) if instance.action.name in claim.counted)
 
 
-def violations(s: Semantics, distance: Mapping[State, int], *, ignores_invalid: bool = False) -> dict[str, int]:
-    """For each violated liveness property, the length of a shortest stem to a violating fair cycle.
-
-    ``distance`` has the depth of every reachable state. With ``ignores_invalid``, the undecided ones are included.
-    """
-    found: dict[str, int] = {}
-    steps: Steps = {state: moves(s, state) for state in distance}
-    invalid = {state: set() if ignores_invalid else invalid_steps(s, state) for state in distance}
-    for p in s.machine.properties:
-        if p.kind.is_liveness:
-            asked = demands(s.machine, s.instances, p.fairness)
-            judged = {state for state in distance if not any(d.instances & invalid[state] for d in asked)}
-            for env in arguments(s.machine, p):
-                without = {state for state in distance if not s.evaluate(p.condition, state, env)}
-                if p.kind is PropertyKind.FINITELY_OFTEN:
-                    stems = distance
-                    ends = _recurring(
-                        fair_states(judged, steps, asked), steps, without, counted_instances(s.instances, p)
-                    )
-                else:
-                    stems = _stems(s, p, env, steps, distance, without)
-                    ends = fair_states(stems.keys() & judged, steps, asked)
-                nearest = min((stems[state] for state in ends), default=None)
-                if nearest is not None:
-                    found[p.name] = min(nearest, found.get(p.name, nearest))
-    return found
-
-
 def moves(s: Semantics, state: State) -> list[tuple[int, State]]:
     """The steps from ``state`` that change it."""
     result = []
@@ -120,81 +88,6 @@ def arguments(machine: Machine, p: Property) -> Iterator[dict[int, int]]:
     """Every combination of values of the property's parameters, by uid."""
     for values in itertools.product(*(machine.values(q.domain) for q in p.parameters)):
         yield {q.uid: v for q, v in zip(p.parameters, values, strict=True)}
-
-
-def _recurring(fair: set[State], steps: Steps, holds: Set[State], counted: Set[int]) -> set[State]:
-    """The states on ``fair`` cycles that have a state where the event ``holds``, or a ``counted`` step."""
-    found: set[State] = set()
-    for component in components(fair, steps):
-        taken = {number for state in component for number, after in steps[state] if after in component}
-        if component & holds or taken & counted:
-            found |= component
-    return found
-
-
-def _stems(
-    s: Semantics, p: Property, env: dict[int, int], steps: Steps, distance: Mapping[State, int], without: Set[State]
-) -> Mapping[State, int]:
-    """The length of a shortest run to each state in which the goal is owed. It does not hold in those ``without``."""
-    if p.trigger is None:
-        starts = [state for state in without if distance[state] == 0]
-    else:
-        starts = [state for state in without if s.evaluate(p.trigger, state, env)]
-    reached: dict[State, int] = {}
-    for length in range(max(distance.values()) + 1):
-        for state in (x for x in starts if distance[x] == length):
-            # Keep the shortest path to a state; later starts are farther away.
-            queue = deque([(state, length)])
-            while queue:
-                here, far = queue.popleft()
-                if here in without and far < reached.get(here, far + 1):
-                    reached[here] = far
-                    queue.extend((after, far + 1) for _, after in steps[here])
-    return reached
-
-
-def fair_states(region: Set[State], steps: Steps, asked: Sequence[Demand]) -> set[State]:
-    """The states of ``region`` that lie on a fair cycle inside it, stuttering included."""
-    found: set[State] = set()
-    todo = [set(region)]
-    while todo:
-        for component in components(todo.pop(), steps):
-            taken = {number for state in component for number, after in steps[state] if after in component}
-            enabled = {state: {number for number, _ in steps[state]} for state in component}
-            unmet = [d for d in asked if not d.instances & taken]
-            if any(not d.strong and all(d.instances & enabled[state] for state in component) for d in unmet):
-                continue
-            avoided = {state for state in component for d in unmet if d.strong and d.instances & enabled[state]}
-            if not avoided:
-                found |= component
-            elif component - avoided:
-                todo.append(component - avoided)
-    return found
-
-
-def components(region: set[State], steps: Steps) -> Iterator[set[State]]:
-    """The strongly connected components of ``region``."""
-    after = {state: [target for _, target in steps[state]] for state in region}
-    before: dict[State, list[State]] = {}
-    for state, targets in after.items():
-        for target in targets:
-            before.setdefault(target, []).append(state)
-    left = set(region)
-    for state in sorted(region):
-        if state in left:
-            component = _reach(state, left, after) & _reach(state, left, before)
-            left -= component
-            yield component
-
-
-def _reach(start: State, inside: set[State], follow: Mapping[State, Sequence[State]]) -> set[State]:
-    found, todo = {start}, [start]
-    while todo:
-        for state in follow.get(todo.pop(), ()):
-            if state in inside and state not in found:
-                found.add(state)
-                todo.append(state)
-    return found
 
 
 def refutes(s: Semantics, p: Property, trace: Trace) -> str | None:

@@ -12,6 +12,8 @@ from model.semantics import Fault, Semantics, State
 
 Call = tuple[str, tuple[str, ...]]
 """An action's name and the names of its arguments."""
+Report = tuple[str, ...] | Mapping[str, Value]
+"""A step with its arguments, or cells of the state, as a driver returns them."""
 
 
 class Divergence(AssertionError):

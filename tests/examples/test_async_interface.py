@@ -12,8 +12,8 @@ from model.language import Machine
 from model.language.mutation import disabled, drop_guard, without_update
 from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics
-from model.semantics import explore as explore_slowly
 from specs._support.loading import load_spec
+from tests.helpers.model.breadth_first import explore as explore_slowly
 from tests.helpers.model.mutated import mutated
 from tests.helpers.paths import ROOT
 

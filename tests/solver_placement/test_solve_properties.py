@@ -11,7 +11,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.cluster import Assignment, Cluster, Node, Placement
-from reference.strategies import clusters, nodes
 from reference.validate import validate
 from solver_placement import METHODS, Status, solve
 from solver_placement.classes.reduction import reduce_cluster
@@ -22,6 +21,7 @@ from solver_placement.methods.counting import is_optimal
 from solver_placement.methods.exact import two_phases
 from solver_placement.methods.found import Found
 from solver_placement.methods.phase import Phase
+from tests.helpers.reference.strategies import clusters, nodes
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.brute_force import best
 

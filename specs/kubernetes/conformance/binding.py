@@ -2,8 +2,8 @@
 
 ``Subject`` is the scheduler with its environment: owners create pods, bindings succeed or fail, and pods leave. Each
 pod takes one unit of CPU, and its group's memory if nodes have a second resource. Preempted groups leave as a whole
-(disruption mode All). Each event is applied to the scheduler and translated into actions, which a ``Follower`` takes
-and compares.
+(disruption mode All). Each event is applied to the scheduler and translated into actions, which the tests' follower
+takes and compares.
 
 A cycle is two events, ``pop`` and ``decide``. The second is one action per pod, plus those of PodGroupPostFilter. The
 scheduler does not report a failed preemption, so the follower tries it on any nodes: pods are interchangeable and the
@@ -24,11 +24,10 @@ from typing import Any
 
 from model.language import Machine
 from model.results.trace import Value
-from model.semantics import Fault
 from reference.cluster import Node, Resources
 from reference.schedulers import kubernetes as code
 from reference.schedulers.kubernetes import Outcome, Phase, Place, Pod, PodGroup, PodSpec, Record, Scheduler
-from specs._support.walking import Call, Divergence, SpecWalk
+from specs._support.walking import Call, Divergence
 from specs.kubernetes.design import Condition, Misfit, Queue
 from specs.kubernetes.design import Node as SpecNode
 from specs.kubernetes.design import PodGroup as SpecGroup
@@ -320,33 +319,3 @@ class Subject:
 
 def _classify(g: str, node: str) -> Call:
     return ("place_pod", (g, node)) if node else ("fail_pod", (g,))
-
-
-class Follower(SpecWalk):
-    """Follows a subject in the spec."""
-
-    def follow(self, subject: Subject, event: Call, calls: list[Call]) -> list[Call]:
-        """Take and return the steps of ``event``. Raise Divergence if one is disabled or the states differ."""
-        taken: list[Call] = []
-        for call in calls:
-            if call[0] == "decide_unschedulable":
-                taken += self._failed_preemption(call[1][0])
-            self.take(event, [call])
-            taken.append(call)
-        self.compare(event, subject.observed())
-        return taken
-
-    def _failed_preemption(self, g: str) -> list[Call]:
-        """Take the steps of a failed preemption, if the spec requires one."""
-        taken: list[Call] = []
-        while not self.is_enabled(("decide_unschedulable", (g,))):
-            first = ("post_filter", "place_pod", "fail_pod")
-            choices = sorted(c for c in self.enabled() if c[0] in first and c[1][0] == g)
-            if not choices or (choices[0][0] == "post_filter" and any(c[0] == "post_filter" for c in taken)):
-                break
-            after = self.walked.after(self.state, choices[0])
-            assert after is not None
-            assert not isinstance(after, Fault)
-            self.state = after
-            taken.append(choices[0])
-        return taken

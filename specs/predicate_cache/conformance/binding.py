@@ -2,7 +2,7 @@
 
 One step of the reference is several of the spec. An allocated task was popped, checked on every node and placed on a
 remaining one. A discarded statement popped a task for which no node remained. So on both sides the cache decides which
-nodes remain. ``Follower`` checks the reference against the spec, and the tests the converse too.
+nodes remain. The tests check the reference against the spec, and the converse too.
 """
 
 from __future__ import annotations
@@ -31,8 +31,7 @@ from reference.schedulers.volcano import (
     TaskStatus,
     tiers,
 )
-from specs._support.sessions import Report, SessionFollower
-from specs._support.walking import Call, Divergence
+from specs._support.walking import Call, Divergence, Report
 from specs.predicate_cache.design import Annotation, Constraint, First, Host, Selection, Template, Workload, cluster
 from specs.predicate_cache.parameters import Edition as SpecEdition
 
@@ -145,24 +144,6 @@ class Reporter:
         if any(other.role == task.role and other.shape != task.shape for other in task.job.tasks.values()):
             return {}  # the cache may refuse a node that fits
         return {f"checked[{name}]": "FITS" for name, node in session.nodes.items() if not session.why_not(task, node)}
-
-
-class Follower(SessionFollower[Subject, Scheduler]):
-    """Follows a scheduler in the spec, as its observer. Raises Divergence for a disabled step or another state."""
-
-    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
-        super().__init__(machine, subject, scheduler)
-        self._reporter = Reporter(subject, scheduler)
-
-    def follow(self, record: Record) -> None:
-        """Take the action of an event between sessions."""
-        self._judge(record, self._reporter.of_record(record))
-
-    def step(self, step: Step) -> None:
-        """Take the actions of a session step."""
-        if step.kind is StepKind.OPEN:
-            self._reporter.is_idle = not self.is_enabled(("open_session", ()))
-        self._judge(step, self._reporter.of_step(step))
 
 
 def observed(subject: Subject, scheduler: Scheduler, is_idle: bool = False) -> dict[str, Value]:

@@ -42,6 +42,8 @@ TIME_OUT_S: Final = 10.0
 NEVER_S: Final = 10.0**9
 PAUSE_MS: Final = 1
 """The time between consecutive loops. Ten thousand loops, more than any test runs, reach no timeout."""
+JUMP_MS: Final = int(2 * TIME_OUT_S * 1000)
+"""Longer than any timeout."""
 _NODES: Final = {RayNodeStatus.DRAINING: Node.DRAINING, RayNodeStatus.DEAD: Node.DEAD}
 _CALLS_RAY: Final = (Ray.RAY_STOP_REQUESTED, Ray.RAY_INSTALLING)
 _OWNED: Final = frozenset(status.name for status in HAS_CLOUD_INSTANCE)

@@ -1,8 +1,7 @@
 """Binds the volcano spec to the reference scheduler with gang, drf, proportion and allocate.
 
-Every task takes one unit of ``vcore``, and its namespace's memory. ``Follower`` checks that each event and session step
-is an enabled action and that the states agree. The tests also check the converse.
-The tests bind preempt and reclaim.
+Every task takes one unit of ``vcore``, and its namespace's memory. The tests check that each event and session step
+is an enabled action and that the states agree. They also check the converse, and bind preempt and reclaim.
 
 The reference revisits a ready job while it has untried tasks, even if none fits. The spec visits it once and ignores
 the rest. It also ignores a session without pending tasks. ``preempt``, ``slow_ends`` and ``repaired`` are not bound.
@@ -35,8 +34,7 @@ from reference.schedulers.volcano import (
 )
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.proportion import Proportion
-from specs._support.sessions import Report, SessionFollower
-from specs._support.walking import Call
+from specs._support.walking import Call, Report
 from specs.volcano import design as spec
 from specs.volcano.parameters import Edition as SpecEdition
 from specs.volcano.parameters import Layout, Scope, Sizes, scope
@@ -202,24 +200,6 @@ class Reporter:
     def _state(self) -> dict[str, Value]:
         seen = observed(self._subject, self._scheduler, self._reader.turn, self.is_idle, self._is_over)
         return {cell: value for cell, value in seen.items() if cell in self._cells}
-
-
-class Follower(SessionFollower[Subject, Scheduler]):
-    """Follows a scheduler in the spec, as its observer. Raises Divergence for a disabled step or another state."""
-
-    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
-        super().__init__(machine, subject, scheduler)
-        self._reporter = Reporter(machine, subject, scheduler)
-
-    def follow(self, record: Record) -> None:
-        """Take the action of an event between sessions."""
-        self._judge(record, self._reporter.of_record(record))
-
-    def step(self, step: Step) -> None:
-        """Take the actions of a session step."""
-        if step.kind is StepKind.OPEN:
-            self._reporter.is_idle = not self.is_enabled(("open_session", ()))
-        self._judge(step, self._reporter.of_step(step))
 
 
 def observed(

@@ -1,7 +1,7 @@
 """Binds the design edition of the yunikorn spec to the reference core.
 
-Gangs have one task group, and every member takes one unit of ``vcore``. `Follower` checks that each record of the core
-is a sequence of enabled actions and that the states agree.
+Gangs have one task group, and every member takes one unit of ``vcore``. The tests' follower checks that each record of
+the core is a sequence of enabled actions and that the states agree.
 
 The spec requests a real pod and starts its replacement in one action, and the core in two events. The follower ignores
 the first and counts the ask as unseen: the core then has one more ask, and runs while the spec waits. Conversely, the
@@ -11,19 +11,17 @@ until the application has asks. Cordons force a replacement onto another node; t
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from model.language import Machine
 from model.results.trace import Value
-from model.semantics import State
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, SortPolicy, TaskGroup
 from reference.schedulers.yunikorn import (
     ApplicationState,
     Core,
     Environment,
-    Event,
     EventName,
     Options,
     Outcome,
@@ -31,7 +29,7 @@ from reference.schedulers.yunikorn import (
 )
 from reference.schedulers.yunikorn import Gate as CoreGate
 from reference.schedulers.yunikorn import Timers as CoreTimers
-from specs._support.walking import Call, SpecWalk
+from specs._support.walking import Call
 from specs.yunikorn import design as spec
 from specs.yunikorn.parameters import Queues, Timers, scope
 
@@ -86,7 +84,7 @@ def environment_for(machine: Machine, cordons: int = 1) -> Environment:
     """Return the environment for the machine's timers. ``cordons`` nodes may be cordoned; the spec follows one.
 
     The timer of Waiting applications always exists. With timers off it is slow, and only placeholder timeouts are
-    excluded (``Follower.may_happen``).
+    excluded, by the tests' follower.
     """
     timers = Timers(machine.parameters["timers"])
     return Environment(CoreTimers.FREE if timers is Timers.FREE else CoreTimers.SLOW, cordons=cordons)
@@ -183,84 +181,3 @@ def _released(core: Core, name: str) -> int:
     """Count the released placeholders: those requested, minus those pending or allocated."""
     app = core.applications[name]
     return sum(count.asked for count in app.groups.values()) - len(app.placeholder_asks) - len(app.placeholders)
-
-
-class Follower(SpecWalk):
-    """Follows a core in the spec.
-
-    ``state`` is the spec's raw state, and ``unseen`` counts each application's real asks that only the core has.
-    Followers of one machine share a cache.
-    """
-
-    code = "core"
-
-    def __init__(self, machine: Machine) -> None:
-        super().__init__(machine)
-        self.unseen = dict.fromkeys(machine.sorts[spec.App].names, 0)
-        self._timers = Timers(machine.parameters["timers"])
-
-    def fork(self) -> Follower:
-        """Return an independent copy."""
-        other = Follower(self.machine)
-        other.state, other.unseen = self.state, dict(self.unseen)
-        return other
-
-    def ways(self, state: State) -> Iterator[tuple[Call, State]]:
-        """Return each enabled action with its successor. Raise Divergence at a faulty step."""
-        for call in self.walked.instances:
-            if self.walked.after(state, call) is not None:
-                yield call, self.after(state, call)
-
-    def after(self, state: State, call: Call) -> State:
-        """Return the state after ``call``. Raise Divergence if it is disabled or faulty."""
-        return self.walked.step(state, call)
-
-    def may_happen(self, core: Core, event: Event) -> bool:
-        """Whether the spec models ``event``.
-
-        It submits in order. Its shim requests a real pod only for an existing placeholder, or late a limited number of
-        times.
-        """
-        match event.name:
-            case EventName.SUBMIT | EventName.ASK_PLACEHOLDERS:
-                mine = [a.name for a in core.cluster.applications]
-                earlier = mine[: mine.index(event.application)]
-                return all(self.shown()[f"state[{b}]"] != spec.AppState.NEW.name for b in earlier)
-            case EventName.ASK_REAL:
-                return self._has_free_placeholder(core, event.application) or self.is_enabled(
-                    ("ask_late", (event.application,))
-                )
-            case EventName.PLACEHOLDER_TIMEOUT:
-                return self._timers is not Timers.OFF
-        return True
-
-    def follow(self, core: Core, record: Record) -> list[Call]:
-        """Take and return the steps of the core's last ``record``. Raise Divergence on any difference."""
-        name = record.event.application
-        taken = calls(record)
-        if record.event.name is EventName.ASK_REAL and self._has_free_placeholder(core, name):
-            self.unseen[name] += 1
-            taken = []
-        elif record.event.name is EventName.START_REPLACEMENT:
-            # Asks are interchangeable, so the spec takes an unseen one if there is any.
-            if self.unseen[name]:
-                self.unseen[name] -= 1
-            else:
-                taken = [("replace_pending", arguments) for _, arguments in taken]
-        self.take(record, taken)
-        self._compare(core, record)
-        return taken
-
-    def _compare(self, core: Core, record: Record) -> None:
-        expected = dict(self.shown())
-        for name, unseen in self.unseen.items():
-            if unseen:
-                expected[f"real_asks[{name}]"] = int(expected[f"real_asks[{name}]"]) + unseen
-                if expected[f"state[{name}]"] == spec.AppState.WAITING.name:
-                    expected[f"state[{name}]"] = spec.AppState.RUNNING.name
-        self.compare(record, observed(core), expected)
-
-    def _has_free_placeholder(self, core: Core, name: str) -> bool:
-        """Whether a placeholder is left for another real ask, after the unseen ones."""
-        unmarked = sum(not p.marked for p in core.applications[name].placeholders.values())
-        return unmarked > self.unseen[name]

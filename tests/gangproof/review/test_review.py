@@ -31,10 +31,10 @@ from reference.cluster import (
     Resources,
     TaskGroup,
 )
-from reference.strategies import clusters
 from tests.helpers.gangproof.answers import review_json, review_text
 from tests.helpers.gangproof.command_line import validator
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 
 EXAMPLE = ROOT / "examples" / "spark-gangs"

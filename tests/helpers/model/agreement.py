@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from model import semantics
 from model.explore import Exploration
 from model.language import Machine, PropertyKind
 from model.results.verdict import Outcome
 from model.semantics import Semantics
+from tests.helpers.model import breadth_first
 
 
 def assert_agrees(machine: Machine) -> Exploration:
     """Assert equal states, distances, counts and verdicts, and that every trace is shortest and replays."""
-    golden = semantics.explore(machine)
+    golden = breadth_first.explore(machine)
     exploration = Exploration(machine)
     verdict = exploration.verdict
     assert verdict.coverage.complete

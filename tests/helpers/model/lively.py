@@ -5,8 +5,9 @@ from __future__ import annotations
 from model.explore import Exploration
 from model.language import Machine
 from model.results.verdict import Outcome, PropertyVerdict
-from model.semantics import Explored, Semantics, explore
+from model.semantics import Semantics
 from model.semantics.liveness import refutes
+from tests.helpers.model.breadth_first import Explored, explore
 
 
 def check_liveness(machine: Machine) -> tuple[Explored, dict[str, PropertyVerdict]]:

@@ -8,7 +8,8 @@ from model.explore import Exploration
 from model.language import Const, Expr, Ite, Lookup, Machine, Op, PropertyKind, Quantified
 from model.language.terms.walking import walk
 from model.results.verdict import Outcome, PropertyVerdict
-from model.semantics import Explored, Semantics, explore
+from model.semantics import Semantics
+from tests.helpers.model.breadth_first import Explored, explore
 
 BUILT_IN = ("deadlock_free", "values_in_range", "one_write_per_cell")
 

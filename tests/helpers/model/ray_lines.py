@@ -9,7 +9,7 @@ from model.language import Machine
 from reference.schedulers.ray import AutoscalingConfig
 from reference.schedulers.ray.autoscaler import Loop
 from reference.schedulers.ray.request import NodeKind
-from specs.ray.conformance.following import Follower, NoRowLeft
+from tests.helpers.specs.ray_follower import Follower, NoRowLeft
 
 LINE = "{at},{number:03d}\tINFO instance_manager.py:{code} -- {what} (id={id}, type=w, cloud_instance_id=, ray_id=): x"
 

@@ -9,7 +9,6 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from model import semantics
 from model.explore import Exploration
 from model.export.promela import promela
 from model.export.tla import tla
@@ -25,6 +24,7 @@ from model.prove.certificate.making import certificate_of
 from model.results.verdict import Outcome
 from model.semantics import Semantics
 from model.strategies import wide_machines
+from tests.helpers.model import breadth_first
 from tests.helpers.model.certificates import checked
 from tests.helpers.model.families import at_size, is_family
 from tests.helpers.model.peers import run_spin, run_tlc
@@ -76,7 +76,7 @@ class Routes:
         self.folder = folder
         self.answers = answers
         self.seconds = seconds
-        self.known = semantics.explore(machine)
+        self.known = breadth_first.explore(machine)
         self.proof = None
 
     def late_guards(self) -> None:

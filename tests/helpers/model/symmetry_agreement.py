@@ -8,7 +8,8 @@ from model.explore import Exploration
 from model.explore.symmetry.canonical import Canonical
 from model.language import Machine, Sort
 from model.results.verdict import Outcome
-from model.semantics import Explored, Semantics, State, explore
+from model.semantics import Semantics, State
+from tests.helpers.model.breadth_first import Explored, explore
 
 
 def check_symmetric_agreement(machine: Machine) -> Explored:

@@ -44,7 +44,7 @@ from reference.cluster import (
 )
 from reference.cluster.features import Feature
 from reference.cluster.node import DEVICE
-from reference.strategies import GPU, clusters
+from tests.helpers.reference.strategies import GPU, clusters
 
 LEVELS = ("zone", "rack")
 """Node labels of the topology, widest first; a few nodes lack one."""

@@ -23,7 +23,7 @@ from reference.simulation import (
 )
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
-from reference.strategies import clusters
+from tests.helpers.reference.strategies import clusters
 
 POLICIES = ("yunikorn", "yunikorn-current", "volcano", "kubernetes", "first-fit", "best-fit", "dot-product")
 _CLUSTERS = clusters(max_nodes=3, max_apps=4)

@@ -12,7 +12,8 @@ from model.language import Machine
 from model.semantics import State
 from specs._support.loading import build_spec
 from specs._support.walking import Call
-from specs.kubernetes.conformance.binding import INTERNAL, Follower, Subject
+from specs.kubernetes.conformance.binding import INTERNAL, Subject
+from tests.helpers.specs.kubernetes_follower import Follower
 
 Parameters = tuple[tuple[str, object], ...]
 """Parameters of the spec, hashable: name and value, sorted by name."""

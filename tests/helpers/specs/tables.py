@@ -6,11 +6,11 @@ import csv
 import re
 from pathlib import Path
 
-from model import semantics
 from model.explore import explore
 from model.language import Machine
 from model.results.verdict import Outcome, Verdict
 from specs._support.loading import load_spec
+from tests.helpers.model import breadth_first
 
 _ROW = re.compile(
     r"^\| (?P<parameters>\(default\)|[a-z_]+=\S+(?: [a-z_]+=\S+)*) \| (?P<states>[\d,]+) \| (?P<transitions>[\d,]+) "
@@ -76,9 +76,9 @@ def told(row: re.Match[str]) -> list[str]:
     return [row[name] for name in ("states", "transitions", "depth", "answer")]
 
 
-def assert_same_counts(machine: Machine) -> tuple[semantics.Explored, Verdict]:
+def assert_same_counts(machine: Machine) -> tuple[breadth_first.Explored, Verdict]:
     """The interpreter and the explorer count the same; what each found."""
-    slow, fast = semantics.explore(machine), explore(machine)
+    slow, fast = breadth_first.explore(machine), explore(machine)
     c = fast.coverage
     assert (len(slow.distance), slow.transitions, slow.depth) == (c.distinct_states, c.transitions, c.depth)
     assert slow.fired == dict(c.actions)

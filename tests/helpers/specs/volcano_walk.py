@@ -10,7 +10,7 @@ from gangproof.designs.drivers.reference.volcano_events import Environment, Move
 from model.language import Machine
 from specs._support.loading import build_spec
 from specs.volcano import Edition, Layout
-from specs.volcano.conformance.binding import Follower
+from tests.helpers.specs.volcano_follower import Follower
 
 Parameters = tuple[tuple[str, object], ...]
 

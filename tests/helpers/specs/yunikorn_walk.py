@@ -11,10 +11,11 @@ from model.semantics import State
 from reference.schedulers.yunikorn import Core, Environment, Event, EventName
 from specs._support.loading import build_spec
 from specs.yunikorn import Edition
-from specs.yunikorn.conformance.binding import Call, Follower, environment_for, subject_for
+from specs.yunikorn.conformance.binding import Call, environment_for, subject_for
 from tests.helpers.specs.decisions import NOT_IN_THE_REFERENCE
 from tests.helpers.specs.replayers.yunikorn import FIXED, fingerprint
 from tests.helpers.specs.replayers.yunikorn_snapshot import Snapshot
+from tests.helpers.specs.yunikorn_follower import Follower
 
 Parameters = tuple[tuple[str, object], ...]
 """Parameters of the spec, hashable: name and value, sorted by name."""

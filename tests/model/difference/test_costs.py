@@ -7,7 +7,7 @@ import gangproof
 from model.difference import difference
 from model.language import min_
 from model.results.verdict import Outcome
-from model.semantics import explore
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.samples import example_count
 from tests.helpers.specs import max_apps, spark_queue
 from tests.model.difference.tables import ACTIONS, STATES, changed_tables

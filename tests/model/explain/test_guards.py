@@ -15,10 +15,11 @@ from model.language import Machine, Sort, choose, implies, require, successor
 from model.language.printing.wording import Wording
 from model.results.errors import QueryError
 from model.results.trace import named_state
-from model.semantics import Fault, Semantics, explore
+from model.semantics import Fault, Semantics
 from model.strategies import machines
 from specs._support.loading import load_spec
 from specs.gang import gang
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.samples import example_count
 
 SLOW_TO_DRAW = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.large_base_example]

@@ -11,10 +11,11 @@ from model.explain.reach import nearest
 from model.language import Machine
 from model.results.trace import named_state
 from model.results.verdict import Outcome
-from model.semantics import Semantics, explore
+from model.semantics import Semantics
 from model.strategies import machines
 from specs._support.loading import load_spec
 from specs.gang import gang
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.samples import example_count
 
 SLOW_TO_DRAW = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.large_base_example]

@@ -6,7 +6,6 @@ from itertools import pairwise
 
 import pytest
 
-from model import semantics
 from model.explore import Exploration, Progress, explore
 from model.explore.codegen.native import Native
 from model.explore.packing import pack
@@ -18,6 +17,7 @@ from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED
+from tests.helpers.model import breadth_first
 from tests.helpers.model.checkpointing import assert_same
 
 # Coverage tracing is slow here, and other tests cover the same lines.
@@ -27,8 +27,8 @@ SMALL = {"apps": 2, "size": 3, "nodes": 2, "capacity": 2, "quota": 4}
 
 
 @pytest.fixture(scope="module")
-def golden() -> semantics.Explored:
-    return semantics.explore(gang(**SMALL))
+def golden() -> breadth_first.Explored:
+    return breadth_first.explore(gang(**SMALL))
 
 
 def line(end: int, violated_at: int = -1) -> Machine:
@@ -68,7 +68,7 @@ def line(end: int, violated_at: int = -1) -> Machine:
     return m
 
 
-def test_a_state_budget_is_exact(golden: semantics.Explored) -> None:
+def test_a_state_budget_is_exact(golden: breadth_first.Explored) -> None:
     total = len(golden.distance)
     levels = [sum(d <= k for d in golden.distance.values()) for k in range(golden.depth + 1)]
     for most in (1, 2, 3, 7, 50, total - 1, total, total + 1):

@@ -11,8 +11,8 @@ from hypothesis import HealthCheck, Phase, given, seed, settings
 
 from model.language import Machine
 from model.language.printing.describe import describe
-from model.semantics import Explored, explore
 from model.strategies import machines
+from tests.helpers.model.breadth_first import Explored, explore
 from tests.helpers.model.random_agreement import ALL_FEATURES, check_agreement, features
 from tests.helpers.samples import example_count
 

@@ -11,8 +11,9 @@ from model.explore import Exploration
 from model.explore.coverage.blocked import Blockers, conjuncts_of
 from model.language import Action, Machine
 from model.lowering.grounding import Grounder
-from model.semantics import Explored, Semantics, State, explore
+from model.semantics import Semantics, State
 from model.strategies import machines
+from tests.helpers.model.breadth_first import Explored, explore
 from tests.helpers.samples import example_count
 
 # Coverage tracing is slow here, and other tests cover the same lines.

@@ -16,8 +16,9 @@ from model.explore.walks.walks import BatchResult, Walker
 from model.language import Machine
 from model.lowering.lower import EventKind
 from model.results.verdict import Outcome
-from model.semantics import Fault, Semantics, State, explore
+from model.semantics import Fault, Semantics, State
 from model.strategies import machines
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.samples import example_count
 
 # Coverage tracing is slow here, and other tests cover the same lines.

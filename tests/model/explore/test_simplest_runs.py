@@ -9,7 +9,6 @@ from random import Random
 import pytest
 from hypothesis import HealthCheck, given, seed, settings
 
-from model import semantics
 from model.explore import Exploration
 from model.explore.traces.recover import Recovery
 from model.language import Expr, Machine, PropertyKind, after, one_of, require, when
@@ -21,6 +20,7 @@ from model.semantics import Fault, Semantics, State
 from model.strategies import machines
 from specs._support.loading import load_spec
 from specs.gang import gang
+from tests.helpers.model import breadth_first
 from tests.helpers.samples import example_count
 
 # Coverage tracing is slow here, and other tests cover the same lines.
@@ -40,7 +40,7 @@ class AllRuns:
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
         self.semantics = Semantics(machine)
-        self.distance = semantics.explore(machine).distance
+        self.distance = breadth_first.explore(machine).distance
         self.steps = {
             s: [(i, self.semantics.fire(i, s)) for i in self.semantics.instances if self.semantics.is_enabled(i, s)]
             for s in self.distance

@@ -16,9 +16,9 @@ from model.results.coverage import Conjunct, Idle, Taken
 from model.results.node import Node
 from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.semantics import explore as slowly
 from specs.gang import gang
 from tests.helpers.model.agreement import assert_agrees
+from tests.helpers.model.breadth_first import explore as slowly
 
 # Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover

@@ -12,7 +12,6 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from model import semantics
 from model.explain.query import member, read_queries, read_query
 from model.explore import Exploration
 from model.export.columns import Columns
@@ -27,15 +26,16 @@ from model.strategies import machines
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.gang.machine import App
+from tests.helpers.model import breadth_first
 from tests.helpers.samples import example_count
 
 SLOW_TO_DRAW = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.large_base_example]
 Call = tuple[tuple[int, ...], str, tuple[int, ...]]
 
 
-def steps_of(machine: Machine) -> tuple[semantics.Explored, list[Call]]:
+def steps_of(machine: Machine) -> tuple[breadth_first.Explored, list[Call]]:
     """All states as the interpreter finds them, and all sound steps as source, call and target."""
-    explored, s = semantics.explore(machine), Semantics(machine)
+    explored, s = breadth_first.explore(machine), Semantics(machine)
     found: list[Call] = []
     for state in explored.distance:
         for i in s.instances:

@@ -6,7 +6,6 @@ import textwrap
 import pytest
 
 import gangproof
-from model import semantics
 from model.explore import explore
 from model.export.promela import promela
 from model.export.tla import tla
@@ -15,6 +14,7 @@ from model.language.storage.digest import digest
 from model.mutants.generation import generate
 from model.prove.any_size.prover import prove_any_size
 from model.results.verdict import Outcome
+from tests.helpers.model import breadth_first
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.model.export.test_peers import PEERS
 
@@ -265,7 +265,7 @@ def test_a_quota_that_is_charged_after_a_loop_is_not_proved(spec):
 def test_a_guard_after_a_loop_is_part_of_enabled(spec):
     machine = spec(GANG, CLAIMS)()
     assert explore(machine).outcome is Outcome.HOLDS
-    assert semantics.explore(machine).violated == {}
+    assert breadth_first.explore(machine).violated == {}
     assert disagreement_of_bounded(machine, ["pairs_start", "deadlock_free"], expected(machine), 3) is None
     assert "before - free = 1 < 2, midway" in repr(after_submitting(machine, "job1").why_not("cycle"))
 
@@ -325,7 +325,7 @@ def test_a_named_value_is_written_once(spec, body):
     assert len(tla(machine).text) < 100_000
     assert len(promela(machine).text) < 200_000
     assert len(str(gangproof.show(machine))) < 10_000
-    assert explore(machine).coverage.distinct_states == len(semantics.explore(machine).distance)
+    assert explore(machine).coverage.distinct_states == len(breadth_first.explore(machine).distance)
     assert gangproof.diff(machine, spec(body.replace("- 1", "- 2").replace("2)", "1)"))(4)).edits
 
 

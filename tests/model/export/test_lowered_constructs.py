@@ -12,7 +12,6 @@ from typing import Any
 import pytest
 
 from gangproof.testing import assert_holds
-from model import semantics
 from model.explore import explore
 from model.export.tla import tla
 from model.language import (
@@ -44,6 +43,7 @@ from model.language.printing.describe import describe
 from model.prove import prove
 from model.prove.any_size.prover import prove_any_size
 from model.results.verdict import Outcome
+from tests.helpers.model import breadth_first
 from tests.helpers.model.peers import missing_for_spin, missing_for_tlc, run_tlc
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.model.export.test_peers import PEERS, needs
@@ -233,20 +233,20 @@ def rebuilt(machine: Machine, folder: Path) -> Machine:
 
 @pytest.mark.extended
 def test_termination_detection_needs_its_colours() -> None:
-    assert not semantics.explore(termination_detection()).violated
-    assert set(semantics.explore(termination_detection(blackens=False)).violated) == {"detection_is_right"}
+    assert not breadth_first.explore(termination_detection()).violated
+    assert set(breadth_first.explore(termination_detection(blackens=False)).violated) == {"detection_is_right"}
 
 
 @pytest.mark.extended
 def test_computed_indices_equal_chosen_symbols() -> None:
-    direct, chosen = semantics.explore(pointers()), semantics.explore(pointers(direct=False))
+    direct, chosen = breadth_first.explore(pointers()), breadth_first.explore(pointers(direct=False))
     assert (direct.distance, direct.fired) == (chosen.distance, chosen.fired)
     assert all(direct.fired.values())
     assert not direct.violated
 
 
 def test_every_subset_is_chosen_once() -> None:
-    found = semantics.explore(quorums())
+    found = breadth_first.explore(quorums())
     assert set(found.distance) == {bits for bits in itertools.product((0, 1), repeat=4) if sum(bits) != 1}
     assert found.transitions == 11
 
@@ -265,7 +265,7 @@ def test_selecting_a_property_does_not_hide_an_undefined_index() -> None:
 
 
 def test_a_write_at_none_is_a_violation() -> None:
-    assert semantics.explore(unguarded()).violated == {"advance_is_well_defined": 3}
+    assert breadth_first.explore(unguarded()).violated == {"advance_is_well_defined": 3}
 
 
 @pytest.mark.parametrize(
@@ -296,7 +296,7 @@ def test_a_read_at_none_is_a_violation_unless_it_is_skipped(claim: Callable[...,
     def read() -> Expr:  # intended
         return claim(x, holder) | True
 
-    assert set(semantics.explore(m).violated) == (set() if defined else {"read_is_well_defined"})
+    assert set(breadth_first.explore(m).violated) == (set() if defined else {"read_is_well_defined"})
 
 
 @pytest.mark.parametrize("size", [1, 2, 4])
@@ -313,7 +313,7 @@ def test_adjacent_elements(size: int, wrap: bool, adjacent: Callable[..., Any], 
             link[n] = adjacent(n, wrap=wrap)
 
     wanted = tuple(int(b == ((a + step) % size if wrap else a + step)) for a in range(size) for b in range(size))
-    assert max(semantics.explore(m).distance) == wanted
+    assert max(breadth_first.explore(m).distance) == wanted
 
 
 @pytest.mark.parametrize(
@@ -340,7 +340,7 @@ def test_quantifiers_over_ranges_equal_pythons(ours: Callable[..., Expr], python
 
     pairs = itertools.product((0, 1, 3), repeat=2)
     wanted = {(*pair, 1, *[python(term(v, k) for v in pair for k in range(3))] * 3) for pair in pairs}
-    assert {state for state in semantics.explore(m).distance if state[2]} == wanted
+    assert {state for state in breadth_first.explore(m).distance if state[2]} == wanted
 
 
 @pytest.mark.parametrize(("values", "vacuous"), [(range(4, 7), False), (range(5, 7), True)])
@@ -352,13 +352,13 @@ def test_a_premise_over_a_range_needs_one_reachable_value(values: range, vacuous
     def claim() -> Expr:
         return all_(implies(count_(voted[n] for n in Node) == k, k > 0) for k in values)
 
-    assert ("claim" in semantics.explore(m).unreached_premises) == vacuous
+    assert ("claim" in breadth_first.explore(m).unreached_premises) == vacuous
 
 
 @pytest.mark.parametrize(("fairness", "holds"), FAIRNESS)
 def test_fairness_of_a_group(fairness: Callable[..., Any], holds: bool, tmp_path: Path) -> None:
     machine = workers(fairness)
-    assert (not semantics.explore(rebuilt(machine, tmp_path)).violated) == holds
+    assert (not breadth_first.explore(rebuilt(machine, tmp_path)).violated) == holds
     assert explore(machine)["finishes"].outcome is (Outcome.HOLDS if holds else Outcome.VIOLATED)
 
 
@@ -374,7 +374,7 @@ def test_a_group_that_does_not_match(fairness: Callable[..., Any]) -> None:
 @pytest.mark.parametrize("build", MACHINES)
 def test_the_explorer_agrees(build: Callable[[], Machine], tmp_path: Path) -> None:
     machine = build()
-    golden, verdict = semantics.explore(rebuilt(machine, tmp_path)), explore(machine)
+    golden, verdict = breadth_first.explore(rebuilt(machine, tmp_path)), explore(machine)
     assert (verdict.coverage.distinct_states, verdict.coverage.actions) == (len(golden.distance), golden.fired)
     assert {p.name for p in verdict.properties if p.outcome is not Outcome.HOLDS} == set(golden.violated)
 

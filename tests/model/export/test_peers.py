@@ -18,7 +18,6 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis.strategies import SearchStrategy
 
-from model import semantics
 from model.explore import explore
 from model.export.promela import promela
 from model.export.tla import Module, tla
@@ -28,6 +27,7 @@ from model.strategies import live_machines, machines, machines_with_recurrence
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED, mutants
+from tests.helpers.model import breadth_first
 from tests.helpers.model.peers import Found, missing_for_spin, missing_for_tlc, run_spin, run_tlc
 from tests.helpers.model.peers_agreement import (
     MUTANTS,
@@ -252,7 +252,7 @@ def test_random_liveness(tmp_path: Path) -> None:
             return
         module = tla(machine)
         asked = {p.name for p in machine.properties if p.kind.is_liveness} - dict(module.left_out).keys()
-        wrong = semantics.explore(machine).violated.keys() & asked
+        wrong = breadth_first.explore(machine).violated.keys() & asked
         found = run_tlc(module, tmp_path)
         assert (found.violated == "temporal") is bool(wrong), f"TLC found {found.violated}, violated are {wrong}"
 
@@ -301,7 +301,7 @@ def test_random_finitely_often(peer: str, tmp_path: Path) -> None:
     needs(missing_for_spin() if peer == "spin" else missing_for_tlc())
 
     def agrees(machine: Machine) -> None:
-        violated = semantics.explore(machine).violated
+        violated = breadth_first.explore(machine).violated
         if violated.keys() & BUILT_IN[1:]:
             return
         left_out = dict((promela if peer == "spin" else tla)(machine).left_out)

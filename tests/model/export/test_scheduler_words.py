@@ -11,7 +11,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import gangproof
-from model import semantics
 from model.explore import Exploration, explore
 from model.language import (
     Machine,
@@ -37,6 +36,7 @@ from model.language.storage.digest import digest
 from model.prove.any_size.prover import prove_any_size
 from model.results.verdict import Outcome
 from model.semantics import Semantics
+from tests.helpers.model import breadth_first
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
@@ -245,7 +245,7 @@ def test_shares_and_orders_are_those_of_fractions():
 def test_the_explorer_agrees_with_the_interpreter(build):
     machine = build()
     assert machine.warnings == ()
-    wanted, found = semantics.explore(machine), Exploration(machine)
+    wanted, found = breadth_first.explore(machine), Exploration(machine)
     assert dict(zip(map(tuple, found.states.tolist()), found.distances.tolist(), strict=True)) == wanted.distance
     violated = {p.name: len(p.trace) for p in found.verdict.properties if p.outcome is Outcome.VIOLATED}
     assert violated == wanted.violated
@@ -257,7 +257,7 @@ def test_the_description_and_the_prover_agree(build, tmp_path):
     machine = build()
     (tmp_path / "again.py").write_text(describe(machine))
     again = runpy.run_path(str(tmp_path / "again.py"))[machine.name]()
-    assert semantics.explore(again).distance == semantics.explore(machine).distance
+    assert breadth_first.explore(again).distance == breadth_first.explore(machine).distance
     names = [*(p.name for p in machine.properties), "one_write_per_cell", "values_in_range"]
     assert disagreement_of_bounded(machine, names, expected(machine), 3) is None
 

@@ -7,14 +7,13 @@ import re
 import pytest
 from hypothesis import given, settings
 
-from model import semantics
 from model.explain.listing import listing
 from model.explain.stepping import Run
 from model.explore import Exploration
 from model.language import SpecError
 from model.language.storage.digest import digest
 from model.semantics import Fault, Semantics
-from tests.helpers.model import concrete
+from tests.helpers.model import breadth_first, concrete
 from tests.helpers.model.peers_agreement import expected
 from tests.helpers.model.source_texts import bodies, body_from, spec_text, working_copy_from
 from tests.helpers.samples import example_count
@@ -118,7 +117,7 @@ def test_the_explorer_and_the_explanations_agree(seeds):
     found = list(machines(seeds))
     assert len(set(map(digest, found))) == len({str(listing(each)) for each in found}) == len(found)
     for machine in found:
-        assert set(map(tuple, Exploration(machine).states.tolist())) == set(semantics.explore(machine).distance)
+        assert set(map(tuple, Exploration(machine).states.tolist())) == set(breadth_first.explore(machine).distance)
         run = Run.start(machine)
         assert bool(run.why_not("act", "job1").reasons) == ("act(job1)" not in run.enabled())
 

@@ -30,7 +30,7 @@ from model.prove.any_size import prove_any_size
 from model.prove.certificate.check import Answer
 from model.prove.certificate.write import Invariant, certificate, text_of
 from model.results.errors import FileError
-from model.semantics import explore
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.certificates import checked, lights, with_lemmas, written
 from tests.helpers.model.peers import missing_for_spin, missing_for_tlc
 from tests.helpers.model.routes import OWN_ROUTES, Budget, Routes

@@ -11,9 +11,9 @@ from hypothesis import HealthCheck, given, settings
 
 from model.language import Expr, Machine, Sort, all_, any_, choose, first, require, sum_, when
 from model.language.printing.describe import describe, describe_expression
-from model.semantics import explore
 from model.strategies import machines
 from specs.gang import gang
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.mistakes import App, Color, Job, Node, State, small
 from tests.helpers.samples import example_count
 

@@ -23,9 +23,10 @@ from model.language import (
     weak,
 )
 from model.language.mutation import drop_guard
-from model.semantics import Semantics, explore
+from model.semantics import Semantics
 from model.semantics.liveness import demands
 from model.strategies import live_machines
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.mistakes import App, Ghost, Mistakes, Node, State, check_mistake, small
 from tests.helpers.model.mutated import mutated
 from tests.helpers.samples import example_count

@@ -5,13 +5,13 @@ import json
 import pytest
 from hypothesis import HealthCheck, given, settings
 
-from model import semantics
 from model.language import Machine
 from model.language.storage.digest import digest
 from model.language.storage.serializing import from_nodes, to_nodes
 from model.strategies.machines import machines
 from specs._support.loading import load_spec
 from specs.registry import SHIPPED
+from tests.helpers.model import breadth_first
 
 pytestmark = pytest.mark.extended
 
@@ -23,7 +23,7 @@ def read_again(machine, like=None):
 @settings(max_examples=25, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(machines(40))
 def test_a_generated_machine(machine):
-    before, after = semantics.explore(machine), semantics.explore(read_again(machine))
+    before, after = breadth_first.explore(machine), breadth_first.explore(read_again(machine))
     assert (after.distance, after.transitions, after.fired) == (before.distance, before.transitions, before.fired)
 
 

@@ -18,9 +18,9 @@ from model.mutants.generation import generate
 from model.mutants.vacuity import vacuity, with_vacuity
 from model.results.vacuity import Vacuity
 from model.results.verdict import Outcome, Verdict
-from model.semantics import explore as slowly
 from specs._support.loading import spec_builder
 from specs.gang import gang
+from tests.helpers.model.breadth_first import explore as slowly
 
 pytestmark = pytest.mark.extended
 

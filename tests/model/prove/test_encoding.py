@@ -13,8 +13,9 @@ from model.lowering.lower import lower
 from model.parameters.smt.arithmetic import LOGIC, Formula, words_for
 from model.prove.claims import Claim, claims, violated_by, violated_in
 from model.prove.encoding import Encoding, View
-from model.semantics import Fault, FaultKind, Semantics, State, explore
+from model.semantics import Fault, FaultKind, Semantics, State
 from model.strategies import machines
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.few_examples import a_few
 from tests.helpers.samples import example_count
 

@@ -21,11 +21,12 @@ from model.prove.encoding import Encoding
 from model.prove.needs import Limits, claim_atoms
 from model.results.proof import Claimed, Method
 from model.results.verdict import Outcome
-from model.semantics import Semantics, explore
+from model.semantics import Semantics
 from model.strategies import machines
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.few_examples import a_few
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

@@ -25,8 +25,9 @@ from model.prove.strengthen.reachable import ReachableLearner, Separator
 from model.prove.strengthen.samples import States, Values
 from model.prove.strengthen.vocabulary import plain_atoms
 from model.results.verdict import Outcome
-from model.semantics import Fault, Semantics, explore
+from model.semantics import Fault, Semantics
 from model.strategies import machines
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.few_examples import a_few
 
 pytestmark = pytest.mark.no_cover

@@ -23,9 +23,10 @@ from model.prove.horn.clauses import Horn
 from model.results.node import Node
 from model.results.proof import Method
 from model.results.verdict import Outcome
-from model.semantics import Semantics, explore
+from model.semantics import Semantics
 from model.strategies import machines
 from specs._support.loading import load_spec
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.certificates import checked, lights
 from tests.helpers.model.few_examples import a_few
 from tests.helpers.samples import example_count

@@ -16,8 +16,9 @@ from model.prove.strengthen.steps import Steps
 from model.prove.words import Words
 from model.results.proof import Method
 from model.results.verdict import Outcome
-from model.semantics import Fault, Semantics, explore
+from model.semantics import Fault, Semantics
 from model.strategies import machines
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.few_examples import a_few
 
 pytestmark = pytest.mark.no_cover

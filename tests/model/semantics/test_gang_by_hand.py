@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from model.semantics import explore
 from specs.gang import gang
+from tests.helpers.model.breadth_first import explore
 
 NEW, PENDING, RUNNING, FINISHED, KILLED = range(5)
 Apps = tuple[tuple[int, tuple[int, ...], tuple[int, ...]], ...]

@@ -26,7 +26,8 @@ from model.language import (
     sum_,
     when,
 )
-from model.semantics import Explored, Fault, FaultKind, Semantics, explore
+from model.semantics import Fault, FaultKind, Semantics
+from tests.helpers.model.breadth_first import Explored, explore
 from tests.helpers.model.runs import enabled, fire
 
 

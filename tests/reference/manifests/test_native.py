@@ -40,8 +40,8 @@ from reference.cluster import (
 from reference.manifests import ManifestError, load, to_native
 from reference.manifests.native.read import read_native
 from reference.parsing.document import json_field
-from reference.strategies import clusters
 from tests.helpers.reference.objects import gang, node
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 
 TEXT = st.text(st.characters(codec="utf-8"), max_size=5)

@@ -9,7 +9,7 @@ from hypothesis import HealthCheck, Phase, event, find, given, settings
 
 from reference.cluster import ANYWHERE, PODS, Application, Cluster, Node, QueueTree, SortPolicy, TaskGroup
 from reference.schedulers import schedule
-from reference.strategies import applications, clusters, nodes, queue_trees, task_groups
+from tests.helpers.reference.strategies import applications, clusters, nodes, queue_trees, task_groups
 from tests.helpers.samples import example_count
 
 pytestmark = pytest.mark.extended

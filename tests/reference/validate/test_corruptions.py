@@ -28,9 +28,9 @@ from reference.cluster import (
     TopologyConstraint,
     total,
 )
-from reference.strategies import clusters
 from reference.validate import Rule, validate
 from tests.helpers.reference.full_cluster import GOOD, POD, TAINT, example
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 
 ONLY_ONE = Placement(GOOD.assignments[:2], ("one",), {"two": "no room"})

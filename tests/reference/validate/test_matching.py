@@ -24,9 +24,9 @@ from reference.cluster import (
     TaskGroup,
     Toleration,
 )
-from reference.strategies import constraints, nodes
 from reference.validate import Rule, validate
 from tests.helpers.reference.full_cluster import GOOD, TAINT, example
+from tests.helpers.reference.strategies import constraints, nodes
 from tests.helpers.samples import example_count
 
 

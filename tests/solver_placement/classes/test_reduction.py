@@ -19,12 +19,12 @@ from reference.cluster import (
     TaintEffect,
     TaskGroup,
 )
-from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import ProblemTooLarge, solve
 from solver_placement.classes.problem import Packing, Unsound
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.methods.greedy_start import greedy_start
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 
 OPEN = QueueTree(Queue("root", children=(Queue("root.a"),)))

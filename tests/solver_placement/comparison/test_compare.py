@@ -22,7 +22,6 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.schedulers import schedule
-from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import Solution, compare, solve
 from solver_placement.classes.problem import Unsound
@@ -31,6 +30,7 @@ from solver_placement.comparison.shrink import passes, without_idle_queues
 from solver_placement.comparison.witness import Search, find_witness, weight_of
 from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.objectives.amount import with_resource
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.brute_force import best
 

@@ -17,9 +17,10 @@ from model.conform import Conformance, Ending, conform
 from model.language import Machine
 from model.results.errors import FileError
 from specs._support.loading import build_spec
-from specs.kubernetes.conformance.binding import Follower, Subject
+from specs.kubernetes.conformance.binding import Subject
 from specs.kubernetes.conformance.log import audit, read
 from tests.helpers.samples import example_count
+from tests.helpers.specs.kubernetes_follower import Follower
 
 pytestmark = pytest.mark.extended
 

@@ -13,8 +13,9 @@ from reference.schedulers.volcano import TaskStatus
 from reference.schedulers.volcano.actions.allocate import ErrorCache
 from specs._support.loading import build_spec
 from specs.predicate_cache import Annotation, Constraint, Edition, First, Workload
-from specs.predicate_cache.conformance.binding import Follower, Subject, subject_for
+from specs.predicate_cache.conformance.binding import Subject, subject_for
 from tests.helpers.specs.driving import covered, fuzz
+from tests.helpers.specs.predicate_cache_follower import Follower
 
 pytestmark = pytest.mark.extended
 

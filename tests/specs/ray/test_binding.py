@@ -16,10 +16,10 @@ from specs._support.loading import build_spec
 from specs._support.walking import Divergence
 from specs.ray import Edition, Timers, ray
 from specs.ray.conformance.binding import scope_of
-from specs.ray.conformance.following import Follower
 from specs.ray.life_cycle import published
 from tests.helpers.samples import example_count
 from tests.helpers.specs.driving import covered, fuzz
+from tests.helpers.specs.ray_follower import Follower
 
 pytestmark = pytest.mark.extended
 

@@ -18,9 +18,9 @@ from reference.schedulers.ray.autoscaler import Loop
 from specs._support.loading import build_spec
 from specs.ray import Edition
 from specs.ray.conformance.binding import release_of, scope_of
-from specs.ray.conformance.following import Follower, NoRowLeft
 from specs.ray.conformance.logs import events
 from specs.ray.conformance.logs.instances import read
+from tests.helpers.specs.ray_follower import Follower, NoRowLeft
 
 pytestmark = pytest.mark.slow
 

@@ -6,9 +6,10 @@ import pytest
 
 from reference.schedulers.yunikorn import Event, EventName
 from specs._support.walking import Divergence
-from specs.yunikorn.conformance.binding import Follower, calls, environment_for, observed
+from specs.yunikorn.conformance.binding import calls, environment_for, observed
 from specs.yunikorn.design import Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers
+from tests.helpers.specs.yunikorn_follower import Follower
 from tests.helpers.specs.yunikorn_walk import Parameters, machine_for, new_core, parameters
 
 ONE = parameters(apps=1, size=2, nodes=2, capacity=2, quota=2)

@@ -17,10 +17,11 @@ from reference.schedulers.yunikorn import Options, Record
 from reference.simulation import Job, Workload, simulate
 from reference.simulation.log import lines
 from reference.simulation.schedulers.yunikorn import YuniKornScheduler, record_of
-from specs.yunikorn.conformance.binding import Follower, calls, subject_for
+from specs.yunikorn.conformance.binding import calls, subject_for
 from specs.yunikorn.design import Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers
 from tests.helpers.samples import example_count
+from tests.helpers.specs.yunikorn_follower import Follower
 from tests.helpers.specs.yunikorn_walk import Parameters, machine_for, parameters
 
 SCOPES = st.sampled_from(

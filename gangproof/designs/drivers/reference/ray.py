@@ -8,8 +8,7 @@ from types import NotImplementedType
 from gangproof.designs.drivers.reference.calls import Report, disabled
 from model.language import Machine
 from model.results.trace import Value
-from specs.ray.conformance.binding import PAUSE_MS, Change, World, scope_of
-from specs.ray.conformance.following import JUMP_MS
+from specs.ray.conformance.binding import JUMP_MS, PAUSE_MS, Change, World, scope_of
 from specs.ray.conformance.steps import actions_for, phase_of
 from specs.ray.design import Loop, Node, Status
 from specs.ray.parameters import Timers

@@ -17,9 +17,9 @@ from reference.schedulers.volcano import (
     Ties,
 )
 from reference.schedulers.volcano.plugins.plugin import Key
-from specs._support.sessions import SessionPoint, lead
 from specs._support.walking import Call, Divergence
 from specs.predicate_cache.conformance.binding import Subject, _template, call_of, observed
+from tests.helpers.specs.sessions import SessionPoint, lead
 
 
 class Chosen(Ties):

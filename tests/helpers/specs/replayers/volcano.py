@@ -19,9 +19,9 @@ from reference.schedulers.volcano import (
     Ties,
 )
 from reference.schedulers.volcano.plugins.plugin import Key
-from specs._support.sessions import SessionPoint, lead
 from specs._support.walking import Call, Divergence
 from specs.volcano.conformance.binding import Place, SessionReader, Subject, job_name, observed
+from tests.helpers.specs.sessions import SessionPoint, lead
 
 
 class Chosen(Ties):

@@ -37,10 +37,10 @@ from reference.schedulers.volcano import (
 from reference.schedulers.volcano.options import ALL_POINTS
 from reference.schedulers.volcano.plugins.plugin import Key
 from specs._support.parameters import shown as as_text
-from specs._support.sessions import SessionFollower, SessionPoint, lead
 from specs._support.walking import Call, Divergence
 from specs.volcano.reclaim import state as spec
 from tests.helpers.specs.replayers.replaying import Excused
+from tests.helpers.specs.sessions import SessionFollower, SessionPoint, lead
 
 INTERLEAVED: Final = "interleaved enqueue"
 UNIT: Final = 6000

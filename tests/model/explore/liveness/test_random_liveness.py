@@ -16,9 +16,10 @@ from hypothesis import HealthCheck, given, seed, settings
 from model.language import Expr, Fairness, Machine, Scalar, Sort, Table, each, require, strong, weak
 from model.language.printing.describe import describe
 from model.results.trace import Trace
-from model.semantics import Semantics, explore
+from model.semantics import Semantics
 from model.semantics.liveness import refutes
 from model.strategies import live_machines
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.lively import check_liveness
 from tests.helpers.samples import example_count
 

@@ -16,8 +16,9 @@ from model.explore.search.budget import OutOfBudget, OutOfMemory, OutOfTime
 from model.language import Expr, Machine, Property, choose, one_of, require, strong, weak
 from model.results.trace import Trace
 from model.results.verdict import PropertyVerdict
-from model.semantics import Semantics, State, explore
+from model.semantics import Semantics, State
 from model.semantics.liveness import arguments, demands, moves, refutes
+from tests.helpers.model.breadth_first import explore
 from tests.model.explore.liveness.test_random_liveness import machine_of, random_case
 
 # Coverage tracing is slow here, and other tests cover the same lines.

@@ -18,12 +18,13 @@ from model.parameters.smt.terms import Unreadable
 from model.prove.any_size import prove_any_size
 from model.results.proof import Method, Proof
 from model.results.verdict import Outcome
-from model.semantics import Semantics, explore
+from model.semantics import Semantics
 from specs.gang import gang
 from specs.gang.mutants import MUTANTS
 from specs.kubernetes.slice import kubernetes_slice
 from specs.volcano.slice import volcano_slice
 from specs.yunikorn.slice import yunikorn_slice
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.families import at_size, families
 from tests.helpers.model.few_examples import a_few
 from tests.helpers.model.mutated import mutated

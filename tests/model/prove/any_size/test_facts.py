@@ -18,7 +18,8 @@ from model.parameters.smt.terms import TRUE, Unreadable, freshened
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.obligations import Obligations
 from model.prove.any_size.logic.sums import Obligation, Piece, Sums
-from model.semantics import Semantics, State, explore
+from model.semantics import Semantics, State
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.families import families
 from tests.helpers.model.few_examples import a_few
 

@@ -8,7 +8,7 @@ from model.language import Expr, Machine, Sort, count_, require, sum_
 from model.parameters.draws.counterexamples import Finder
 from model.prove.any_size import prove_any_size
 from model.results.verdict import Outcome
-from model.semantics import explore
+from tests.helpers.model.breadth_first import explore
 
 pytestmark = pytest.mark.extended
 

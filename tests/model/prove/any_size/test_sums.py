@@ -13,8 +13,9 @@ from model.parameters.smt.terms import ONE, TRUE, Unreadable, all_of, freshened
 from model.prove.any_size.logic.effects import step_of
 from model.prove.any_size.logic.obligations import Obligations
 from model.prove.any_size.logic.sums import Piece, Sums, ghosts
-from model.semantics import Fault, Semantics, explore
+from model.semantics import Fault, Semantics
 from specs.gang import gang
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.families import families
 from tests.helpers.model.few_examples import a_few
 from tests.helpers.samples import example_count

@@ -21,8 +21,9 @@ from model.prove.certificate.syntax import symbol
 from model.prove.claims import claims
 from model.prove.strengthen.learn import Learned, Learner
 from model.results.errors import FileError
-from model.semantics import Fault, Semantics, explore
+from model.semantics import Fault, Semantics
 from model.strategies import machines
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.certificates import checked, lights, with_lemmas, written
 from tests.helpers.model.few_examples import a_few
 from tests.helpers.samples import example_count

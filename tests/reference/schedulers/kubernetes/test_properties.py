@@ -27,9 +27,9 @@ from reference.schedulers.kubernetes.findnode import best_nodes, find_node
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.invariants import broken_by, broken_invariants
 from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
-from reference.strategies import clusters
 from reference.validate import validate
 from tests.helpers.reference.kubernetes_worlds import World, node, spec, violations_of
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 
 # Tracing would take longer than the tests, and other tests cover the same lines.

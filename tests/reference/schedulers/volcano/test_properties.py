@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 from reference.schedulers import schedule
 from reference.schedulers.volcano import Edition, Scheduler, Statement, Step, StepKind, TaskStatus
 from reference.schedulers.volcano.plugins.shares import Claim, deserved_shares
-from reference.strategies import clusters
 from reference.validate import validate
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.reference.volcano_cases import Case, as_placement, cases, picture
 from tests.helpers.samples import example_count
 from tests.helpers.specs.volcano_shares import deserved

@@ -25,8 +25,8 @@ from reference.cluster.amounts import show
 from reference.errors import InputError
 from reference.schedulers import POLICIES, schedule
 from reference.schedulers.yunikorn import Gate, NodeOrder, Options
-from reference.strategies import clusters
 from reference.validate import validate
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
 from tests.helpers.samples import example_count
 

@@ -35,7 +35,7 @@ from reference.schedulers.yunikorn import (
     Record,
     Timers,
 )
-from reference.strategies import clusters
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 
 # Tracing would take longer than the tests, and other tests cover the same lines.

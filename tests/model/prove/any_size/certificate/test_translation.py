@@ -15,10 +15,11 @@ from model.prove.any_size.certificate.counters import Counters
 from model.prove.any_size.certificate.formulas import Inexpressible
 from model.prove.any_size.certificate.notation import Notation
 from model.prove.any_size.certificate.translation import Translation, any_cell, bind, sort_of
-from model.semantics import Fault, FaultKind, Semantics, explore
+from model.semantics import Fault, FaultKind, Semantics
 from model.strategies import machines
 from specs.gang import gang
 from tests.helpers.model import quota_designs
+from tests.helpers.model.breadth_first import explore
 from tests.helpers.model.few_examples import a_few
 from tests.helpers.model.structures import Structure
 from tests.helpers.samples import example_count

@@ -35,10 +35,10 @@ from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS
 from reference.simulation import make, simulate
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, NodeChange, Workload
-from reference.strategies import clusters
 from specs._support.loading import load_spec
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.simulation_runs import Case, cases, crowded
+from tests.helpers.reference.strategies import clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
 
 TODAY = "yunikorn-current"

@@ -12,17 +12,12 @@ order as lost. The test may advance time only where the spec lets rows time out 
 
 from __future__ import annotations
 
-from typing import Final
-
 from model.language import Machine
 from specs._support.walking import Call, Divergence, SpecWalk
-from specs.ray.conformance.binding import PAUSE_MS, TIME_OUT_S, Change, World, scope_of
+from specs.ray.conformance.binding import JUMP_MS, PAUSE_MS, Change, World, scope_of
 from specs.ray.conformance.steps import actions_for
 from specs.ray.design import Loop, Order, Status
 from specs.ray.parameters import Timers
-
-JUMP_MS: Final = int(2 * TIME_OUT_S * 1000)
-"""Longer than any timeout."""
 
 
 class NoRowLeft(Exception):

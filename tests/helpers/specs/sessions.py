@@ -1,4 +1,4 @@
-"""Shared by the bindings of Volcano's specs.
+"""Shared by the tests of the bindings of Volcano's specs.
 
 The scheduler runs a whole session and reports each step to an observer. A spec follows as that observer, or leads by
 stopping the session where its own run ends.
@@ -13,7 +13,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from model.language import Machine
 from model.results.trace import Value
-from specs._support.walking import Call, Divergence, SpecWalk
+from specs._support.walking import Call, Divergence, Report, SpecWalk
 
 
 class Observed(Protocol):
@@ -25,9 +25,9 @@ class Observed(Protocol):
 
 
 Code = TypeVar("Code", bound=Observed)
+
+
 Subject = TypeVar("Subject")
-Report = tuple[str, ...] | Mapping[str, Value]
-"""A step with its arguments, or cells of the state, as a driver returns them."""
 
 
 class SessionFollower(SpecWalk, Generic[Subject, Code]):

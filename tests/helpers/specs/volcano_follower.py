@@ -1,0 +1,26 @@
+"""Follows the reference scheduler in the volcano spec, step by step."""
+
+from __future__ import annotations
+
+from model.language import Machine
+from reference.schedulers.volcano import Record, Scheduler, Step, StepKind
+from specs.volcano.conformance.binding import Reporter, Subject
+from tests.helpers.specs.sessions import SessionFollower
+
+
+class Follower(SessionFollower[Subject, Scheduler]):
+    """Follows a scheduler in the spec, as its observer. Raises Divergence for a disabled step or another state."""
+
+    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
+        super().__init__(machine, subject, scheduler)
+        self._reporter = Reporter(machine, subject, scheduler)
+
+    def follow(self, record: Record) -> None:
+        """Take the action of an event between sessions."""
+        self._judge(record, self._reporter.of_record(record))
+
+    def step(self, step: Step) -> None:
+        """Take the actions of a session step."""
+        if step.kind is StepKind.OPEN:
+            self._reporter.is_idle = not self.is_enabled(("open_session", ()))
+        self._judge(step, self._reporter.of_step(step))
