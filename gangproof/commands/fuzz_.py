@@ -17,7 +17,6 @@ from gangproof.commands.options import Count, Seconds, policy_options, single_op
 from gangproof.commands.terminal import print_result, warn
 from gangproof.runtime.errors import FileError, UsageError
 
-_STATUS = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
 _OF_POLICY = ("policy", "clusters", "exhaustive", "resources_only", "properties")
 _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
 
@@ -114,12 +113,10 @@ def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: 
             result = with_saved_failure(result, _unused_name(lambda file: {file: result.failure_json()}))
         except FileError as error:
             warn([error])
-    print_result(result, as_json)
-    if result.file and not as_json:
-        words = ["gangproof", "fuzz", "--spec", spec, *parameters, "--driver", driver]
-        words += [f"--option={name}={value_text(value)}" for name, value in options["options"].items()]
-        words += [f"--ignore={name}" for name in options["ignore"]]
-        click.echo(f"\nIt is saved in {result.file}. To reproduce:\n  {shlex.join([*words, '--replay', result.file])}")
+    words = ["gangproof", "fuzz", "--spec", spec, *parameters, "--driver", driver]
+    words += [f"--option={name}={value_text(value)}" for name, value in options["options"].items()]
+    words += [f"--ignore={name}" for name in options["ignore"]]
+    print_result(result, as_json, command=words)
     return result.exit_status
 
 

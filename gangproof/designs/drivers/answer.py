@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Iterator
+import shlex
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from gangproof.designs.blocks import spec_line
@@ -13,7 +14,7 @@ from gangproof.designs.drivers.flaws import ROUNDS
 from gangproof.designs.drivers.untaken import Untaken
 from gangproof.designs.drivers.vocabulary import call_text
 from gangproof.designs.guards import guard_blocks
-from gangproof.output.document import Block, Code, Details, Headline, Lines, Table
+from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table
 from gangproof.output.text import NO_BREAK, WIDTH, counted
 from model.parameters.tuples import is_numeric
 from model.results.trace import NamedState, show
@@ -36,7 +37,7 @@ _CELL_FILE: Final = re.compile(r"[^\s\"]*/ipykernel_\d+/\d+\.py:")
 """The file of a notebook's cell, which has another name in each kernel."""
 
 
-def document(result: FuzzedDriver) -> Iterator[Block]:
+def document(result: FuzzedDriver, command: Sequence[str]) -> Iterator[Block]:
     """Yield the outcome, the failing run or the actions covered, and the limits of the answer."""
     sentence, _, log = _headline(result).partition("\n")
     yield Lines([Headline(sentence), Code(log)])
@@ -52,6 +53,9 @@ def document(result: FuzzedDriver) -> Iterator[Block]:
         yield Table(("action", "taken"), [(name, f"{count:,}") for name, count in result.covered.items() if count])
         yield Lines(list(_notes_on_coverage(result)))
     yield spec_line(result.machine.name, subject_of(result.machine))
+    if result.file and command:
+        replay = shlex.join([*command, "--replay", result.file])
+        yield Section(f"It is saved in {result.file}. To reproduce:", [Code(replay)])
 
 
 def cause(failure: Failure) -> Iterator[Block]:
@@ -107,7 +111,9 @@ def _parting(played: Played) -> str:
     if played.parting_step is not None:
         step = f"step {played.parting_step} of {played.steps}"
         return f"It parts from the counterexample at {step}, and does not take {played.parting_call}."
-    return "" if played.other_failure else "It takes the counterexample's steps, but not in its order or its loop."
+    if played.other_failure:
+        return f"On the way there, it failed in another way: {played.other_failure}"
+    return "It takes the counterexample's steps, but not in its order or its loop."
 
 
 def _run_table(failure: Failure) -> Table:
@@ -135,7 +141,7 @@ def _changes(before: NamedState, after: NamedState) -> str:
 
 def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
     if result.changed and (result.draws or result.scopes):
-        yield "No run failed with the default values of these parameters."
+        yield f"No run failed with the default {listed(list(result.changed))}."
     if result.draws and (unknown := [name for name in result.draws.implied if name in result.changed]):
         yield f"The driver does not take {listed(unknown)}. If its code has that number, give it as a parameter."
     if failure.first_repeated is not None:
@@ -157,7 +163,8 @@ def _notes_on_parting(result: FuzzedDriver, played: Played) -> Iterator[str]:
         f"{counted(result.runs, 'run')}, first near the counterexample and then at random."
     )
     if played.other_failure:
-        yield f"Some runs ended early, because they failed in another way: {played.other_failure}"
+        if played.parting_step is not None:
+            yield f"Some runs ended early, because they failed in another way: {played.other_failure}"
         yield "Test the driver without the counterexample to see such a run."
 
 

@@ -30,6 +30,7 @@ from gangproof.designs.specs import (
     check_properties,
     current_machine,
     instance_for,
+    machine,
     refuse_parameters,
     takes_parameters,
 )
@@ -81,7 +82,7 @@ def fuzz_driver(
     """
     deadline = Deadline(time_limit)
     refuse_parameters(spec, parameters)
-    stored = None if replay is None else to_replay(replay)
+    stored = None if replay is None else to_replay(replay, playing.unplayable(machine(spec)))
     if draws and stored:
         raise UsageError("`draws` cannot be combined with `replay`")
     if inputs is not None and isinstance(stored, Saved):

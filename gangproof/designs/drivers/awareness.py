@@ -3,16 +3,17 @@
 A driver that does not take ``quota`` has the default in its code, and must not be tested at another value. But it need
 not take the number of gangs, because it learns of each gang from an input. It may take ``size`` only as one number.
 
-The driver says which parameters it names. Everything else is found by experiments, which repeat runs that have passed
-at the first set. In doubt a parameter stays fixed, and the answer names it.
+The driver says which parameters it names. Everything else is found by experiments, most of which repeat runs that have
+passed at the first set. In doubt a parameter stays fixed, and the answer names it.
 """
 
 from __future__ import annotations
 
 import contextlib
+import functools
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, Final
 
 from gangproof.designs.drivers.runs import Run
 from gangproof.designs.drivers.search import Search
@@ -26,6 +27,9 @@ from model.parameters.tuples import fitted, is_numeric
 from model.results.verdict import changed
 from model.results.wording import assignment
 from reference.errors import InputError
+
+_MISINFORMED_INPUTS: Final = 1000
+"""A value such as a number of retries has an effect only late in a run, which the short samples do not reach."""
 
 
 class Awareness:
@@ -108,16 +112,28 @@ class Awareness:
         return False
 
     def _reads(self, name: str, failing: Search, run: Run) -> bool:
-        """Whether another value for the driver alone changes a reply: in the failing run, or at the first set."""
+        """Whether another value for the driver alone changes a reply, or makes it fail at the first set."""
         given = self._subject.machine.parameters[name]
-        if self._replies_change(failing, [run], {name: given}):
-            return True
-        others = (failing.words.machine.parameters[name], *_extremes(given))
-        return any(self._replies_change(self._first, self._first.samples, {name: other}) for other in others)
+        others = [{name: other} for other in (failing.words.machine.parameters[name], *_extremes(given))]
+        if self._is_deterministic:
+            if self._replies_change(failing, [run], {name: given}):
+                return True
+            if any(self._replies_change(self._first, self._first.samples, told) for told in others):
+                return True
+        return any(map(self._fails_if_told, others))
+
+    @functools.cached_property
+    def _is_deterministic(self) -> bool:
+        """A scheduler that picks a node by chance changes its replies whatever it is told."""
+        return not self._replies_change(self._first, self._first.samples * 3, {})
+
+    def _fails_if_told(self, told: Mapping[str, object]) -> bool:
+        with contextlib.suppress(InputError), self._subject.misinformed(self._first, told) as other:
+            return other.explore(_MISINFORMED_INPUTS) is not None
+        return True
 
     def _replies_change(self, search: Search, runs: Sequence[Run], told: Mapping[str, object]) -> bool:
-        parameters = {**search.words.machine.parameters, **told}
-        with contextlib.suppress(InputError), self._subject.misinformed(search, parameters) as other:
+        with contextlib.suppress(InputError), self._subject.misinformed(search, told) as other:
             return any(_outcome(other.repeat(run)) != _outcome(run) for run in runs)
         return True
 
@@ -130,7 +146,10 @@ def check_receives(subject: Subject, instance: Instance) -> None:
         return
     for name, value in numbers.items():
         if name not in signature.named and name not in Sets(instance, ()).shape.sizes:
-            raise FileError(f"the run to replay has {assignment(name, value)}, but the driver does not take {name}")
+            raise FileError(
+                f"the run to replay has {assignment(name, value)}, but the driver does not take {name}; "
+                "if its code has that value, give it as a parameter"
+            )
 
 
 def _outcome(run: Run) -> object:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
@@ -17,7 +17,7 @@ from gangproof.runtime.arguments import StrPath, value_text
 from gangproof.runtime.errors import FileError, UsageError, UserError
 from model.difference.result import Difference, PropertyChange
 from model.export.itf import trace_of_itf
-from model.language import Machine, PropertyKind
+from model.language import Machine
 from model.language.storage.upgrades import present_parameters
 from model.results.trace import Trace
 from model.results.verdict import Outcome, PropertyVerdict, Verdict, traced_violations
@@ -43,14 +43,14 @@ class Counterexample:
         return () if self.loop_start is None else self.steps[self.loop_start :]
 
 
-def to_replay(source: Replayable) -> Saved | Counterexample:
-    """Raises FileError or UsageError if ``source`` has no failing run."""
-    if isinstance(source, str | os.PathLike):
-        return _in_file(Path(source))
-    found = _in_result(source)
-    if found is None:
+def to_replay(source: Replayable, unplayable: Collection[str]) -> Saved | Counterexample:
+    """Return its most telling run, if possible of no ``unplayable`` property. Raises FileError or UsageError."""
+    found = _in_file(Path(source)) if isinstance(source, str | os.PathLike) else list(_in_result(source))
+    if isinstance(found, Saved):
+        return found
+    if not found:
         raise UsageError("`replay` has no counterexample; give a file, or a result in which a property is violated")
-    return found
+    return min(found, key=lambda counterexample: counterexample.violated in unplayable)
 
 
 def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Machine:
@@ -77,26 +77,28 @@ def _differing(built: Machine, stored: Saved | Counterexample, but: Collection[s
     return {name: tuple(value) if isinstance(value, list) else value for name, value in differing.items()}
 
 
-def _in_result(result: object) -> Counterexample | None:
+def _in_result(result: object) -> Iterator[Counterexample]:
     match result:
         case Verdict():
-            violations = (result.leading_violation, *traced_violations(result.properties))
-            for violation in violations:
-                if violation is not None and violation.trace and violation.kind != PropertyKind.POSSIBLE.value:
+            for violation in (result.leading_violation, *traced_violations(result.properties)):
+                if violation is not None and violation.trace:
                     part = result.scope_of(violation)
-                    return _of_trace(violation.name, violation.trace, (part.verdict if part else result).parameters)
-        case Difference(leading_violation=PropertyChange(name=name, new=PropertyVerdict(trace=Trace() as trace))):
-            parts = (
-                part for part in result.scopes if any(own.new and own.new.trace is trace for own in part.properties)
-            )
-            return _of_trace(name, trace, next(parts, result).new.parameters)
+                    yield _of_trace(violation.name, violation.trace, (part.verdict if part else result).parameters)
+        case Difference():
+            for change in result.counterexamples:
+                if change.new and (trace := change.new.trace):
+                    parts = (part for part in result.scopes if _has_trace(part, trace))
+                    yield _of_trace(change.name, trace, next(parts, result).new.parameters)
         case PropertyChange():
-            return _in_result(result.new)
+            yield from _in_result(result.new)
         case PropertyVerdict(outcome=Outcome.VIOLATED, trace=Trace() as trace):
-            return _of_trace(result.name, trace, {})
+            yield _of_trace(result.name, trace, {})
         case Trace() if result.violated:
-            return _of_trace(result.violated, result, {})
-    return None
+            yield _of_trace(result.violated, result, {})
+
+
+def _has_trace(part: Difference, trace: Trace) -> bool:
+    return any(change.new and change.new.trace is trace for change in part.properties)
 
 
 def _of_trace(violated: str, trace: Trace, parameters: Mapping[str, Any]) -> Counterexample:
@@ -104,7 +106,7 @@ def _of_trace(violated: str, trace: Trace, parameters: Mapping[str, Any]) -> Cou
     return Counterexample(violated, steps, trace.loop_start, parameters)
 
 
-def _in_file(file: Path) -> Saved | Counterexample:
+def _in_file(file: Path) -> Saved | list[Counterexample]:
     try:
         content = json.loads(file.read_bytes())
     except OSError as error:
@@ -114,37 +116,40 @@ def _in_file(file: Path) -> Saved | Counterexample:
     if not isinstance(content, dict) or content.keys().isdisjoint({"states", "trace", "properties"}):
         return Saved.of(content, file)
     try:
-        found = _in_json(content)
+        found = list(_in_json(content))
     except (AttributeError, LookupError, TypeError, ValueError):
         raise FileError(f"{file}: not a trace that gangproof has written; {_HOW_TO_WRITE}") from None
-    if found is None:
+    if not found:
         raise FileError(f"{file}: it has no run that violates a property")
     return found
 
 
-def _in_json(content: dict[str, Any]) -> Counterexample | None:
+def _in_json(content: dict[str, Any]) -> Iterator[Counterexample]:
     if "states" in content:  # ITF
         meta = content["#meta"]
-        name = _violated_in(meta["description"])
-        return _of_trace(name, trace_of_itf(content), dict(meta["parameters"])) if name else None
-    if "new" in content:  # diff --json
-        traced = [change for change in content["properties"] if change["trace"]]
-        change = min(traced, key=lambda change: (change["old"] == "violated", len(change["trace"])), default=None)
-        if change is None:
-            return None
-        parts = (
-            part
-            for part in content.get("scopes", ())
-            if any(own["trace"] == change["trace"] for own in part["properties"])
-        )
-        return _of_rows(change["name"], change, next(parts, content)["new"]["parameters"])
-    if "properties" in content:  # check --json
+        if name := _violated_in(meta["description"]):
+            yield _of_trace(name, trace_of_itf(content), dict(meta["parameters"]))
+    elif "new" in content:
+        yield from _in_json_of_diff(content)
+    elif "properties" in content:  # check --json
         violated = [result["name"] for result in content["properties"] if result["verdict"] == "violated"]
         parts = (part for part in content.get("scopes", ()) if part["name"] == content["trace_scope"])
-        name = content["trace_property"]
-        return _of_rows(name, content, next(parts, content)["parameters"]) if name in violated else None
-    name = _violated_in(content["about"])  # --trace-format json
-    return _of_rows(name, content, content.get("parameters", {})) if name else None
+        if (name := content["trace_property"]) in violated:
+            yield _of_rows(name, content, next(parts, content)["parameters"])
+    elif name := _violated_in(content["about"]):  # --trace-format json
+        yield _of_rows(name, content, content.get("parameters", {}))
+
+
+def _in_json_of_diff(content: dict[str, Any]) -> Iterator[Counterexample]:
+    """Yield what the change breaks, then what it makes worse, and then what was violated anyway."""
+
+    def rank(change: Mapping[str, Any]) -> tuple[bool, bool, int]:
+        return change["old"] == "violated", change.get("trend") != "worse", len(change["trace"])
+
+    for change in sorted((change for change in content["properties"] if change["trace"]), key=rank):
+        scopes = content.get("scopes", ())
+        parts = (part for part in scopes if any(own["trace"] == change["trace"] for own in part["properties"]))
+        yield _of_rows(change["name"], change, next(parts, content)["new"]["parameters"])
 
 
 def _of_rows(violated: str, traced: Mapping[str, Any], parameters: Mapping[str, Any]) -> Counterexample:

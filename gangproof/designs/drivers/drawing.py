@@ -100,19 +100,22 @@ class Drawing:
         total = shares.sets * shares.per_set
         for point, machine in itertools.islice(self._drawn(), shares.sets):
             inputs = max(shares.per_set, int(_PER_SECOND * cost_of(machine))) if shares.is_flexible else shares.per_set
-            where = f"with {format_values(changed(machine.parameters, self._subject.machine.parameters))}"
             try:
                 found = self._test_at(point, machine, min(inputs, total - self.offered))
             except TimeIsUp:
                 raise
             except (InputError, BudgetSpent) as cause:  # the driver does not fit the set, or reports too little for it
-                self._skipped.append(f"{where}, {cause}")
+                self._skip(machine, str(cause))
             else:
                 if found:
                     return found
             if self.offered >= total:
                 break
         return None
+
+    def _skip(self, machine: Machine, cause: str) -> None:
+        differing = changed(machine.parameters, self._subject.machine.parameters)
+        self._skipped.append(f"with {format_values(differing)}, {cause}")
 
     def _drawn(self) -> Iterator[tuple[Point, Machine]]:
         """Yield sets from the current space, which narrows if the driver turns out to ignore a parameter."""
@@ -138,6 +141,9 @@ class Drawing:
             if run is None:
                 if search.counts.steps or search.counts.observations:  # a set at which nothing fits covers nothing
                     self._passed.append(point)
+                return None
+            if run.is_error_in_spec and self._space.undeclared(point):
+                self._skip(machine, f"the spec has an error in {run.detail}, and does not declare these values")
                 return None
             shrunk = Shrinker.of(search, run)
         return self._simplest(Failing(point, machine, shrunk.best), search, shrunk)

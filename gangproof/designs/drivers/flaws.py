@@ -47,9 +47,7 @@ class Flaw:
 
     def is_shown_by(self, run: Run) -> bool:
         """Whether the run has failed with this flaw, and not in another way."""
-        if self.name in NO_FAULT and run.kind is Kind.STEP:  # a step that is enabled can only fail by its fault
-            return bool(self._tracker.enabled(run.candidates, self._tracker.instances(run.records[-1].patterns)))
-        return run.fault == (Kind.PROPERTY, self.name)
+        return run.is_error_in_spec if self.name in NO_FAULT else run.fault == (Kind.PROPERTY, self.name)
 
     def end_if_endless(self, run: Run) -> None:
         """Make the run fail if it has reached a deadlock or a loop that violates the property, and stays there."""

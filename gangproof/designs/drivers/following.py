@@ -62,6 +62,8 @@ class Follower:
         visible = tuple(at for at, step in enumerate(steps) if step[0] not in search.words.unobserved)
         self._start = _Match(visible, len(visible))
         self._closest = self._start
+        self.obstacle: Run | None = None
+        """The run that came closest, if it was ended by a failure and not by a step that the code left out."""
         self._numbers = itertools.count(0, -1)
         self._waiting = [_Attempt(0, next(self._numbers), [], has_strayed=False)]
         self._visits: Counter[object] = Counter()
@@ -80,6 +82,7 @@ class Follower:
             run = search.play(search.seed, partial(self._inputs, attempt, inputs), is_fresh=True)
             search.count(run)
             if run.kind:
+                self._note(run, *self._advanced(self._start, run.exchanges))
                 yield run
 
     def _inputs(self, attempt: _Attempt, limit: int, run: Run) -> Iterator[Call]:
@@ -89,17 +92,27 @@ class Follower:
             known = len(run.exchanges)
             self._sent += len(attempt.inputs) - known
             yield from attempt.inputs[known:]
-            has_strayed = attempt.has_strayed
-            for exchange in run.exchanges[known:]:
-                has_strayed |= self._strays(match, exchange)
-                match = self._after(match, exchange)
-            if not has_strayed and match.distance < self._closest.distance:
-                self._closest = match
+            match, has_strayed = self._advanced(match, run.exchanges[known:])
+            has_strayed |= attempt.has_strayed
+            self._note(run, match, has_strayed)
             if len(run.exchanges) >= len(attempt.inputs):  # otherwise the driver has declined one
                 self._extend(run, match, has_strayed=has_strayed)
             if self._sent >= limit or not self._waiting or self._waiting[0].inputs[:-1] != run.inputs:
                 return
             attempt = heapq.heappop(self._waiting)
+
+    def _advanced(self, match: _Match, exchanges: Sequence[Exchange]) -> tuple[_Match, bool]:
+        """Return the match after ``exchanges``, and whether one of them strays."""
+        has_strayed = False
+        for exchange in exchanges:
+            has_strayed |= self._strays(match, exchange)
+            match = self._after(match, exchange)
+        return match, has_strayed
+
+    def _note(self, run: Run, match: _Match, has_strayed: bool) -> None:
+        if not has_strayed and match.distance < self._closest.distance:
+            self._closest = match
+            self.obstacle = run if run.kind else None
 
     def _extend(self, run: Run, match: _Match, *, has_strayed: bool) -> None:
         place = run.candidates, tuple(run.offers), match.missing

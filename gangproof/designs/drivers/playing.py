@@ -26,12 +26,17 @@ _MOST_OTHER_FAILURES: Final = 200
 """Code that keeps failing in another way must be repaired first."""
 
 
+def unplayable(machine: Machine) -> set[str]:
+    """Return the properties that only the absence of a run violates."""
+    return {claim.name for claim in machine.properties if claim.kind in (PropertyKind.POSSIBLE, PropertyKind.SOMETIMES)}
+
+
 def check_playable(machine: Machine, counterexample: Counterexample) -> None:
     """Raise UsageError unless a run of the code can show that it violates the property."""
     name = counterexample.violated
     check_properties(machine, [name])
-    if any(claim.name == name and claim.kind is PropertyKind.POSSIBLE for claim in machine.properties):
-        raise UsageError(f"{name} says what stays possible, which no single run violates; play another property")
+    if name in unplayable(machine):
+        raise UsageError(f"{name} says what is possible, which no single run violates; check another property")
     elements = {element for declared in machine.sorts.values() for element in declared.names}
     stems = {element.rstrip("0123456789") for element in elements}
     for step in counterexample.steps:
@@ -66,9 +71,9 @@ def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[P
     other_failure = ""
     with suppress(BudgetSpent):
         if others:
-            other_failure = explained(search.words, others[0]).message
+            other_failure = explained(search.words, follower.obstacle or others[0]).message
     parting = follower.parting
-    if parting is None or parting >= len(counterexample.steps):
+    if follower.obstacle or parting is None or parting >= len(counterexample.steps):
         return Played(len(counterexample.steps), other_failure=other_failure), None, reason
     call = call_text(counterexample.steps[parting])
     return Played(len(counterexample.steps), parting + 1, call, other_failure), None, reason

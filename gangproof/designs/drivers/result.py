@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -31,7 +31,7 @@ class DrawnSets:
     uniform: tuple[str, ...]
     """The parameters that had one number for all elements, because the driver fails with a list."""
     skipped: int
-    """The sets that the driver refused, or at which the spec could be in too many states."""
+    """The sets that the driver refused, or at which the spec has an error or could be in too many states."""
     why_skipped: str
 
 
@@ -44,7 +44,7 @@ class Played:
     """If the code did not violate the property, the number of the first step that it left out."""
     parting_call: str = ""
     other_failure: str = ""
-    """How the first run failed that did not show the violation."""
+    """How a run failed that did not show the violation."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -106,9 +106,9 @@ class FuzzedDriver(Answer):
         """The whole answer, which is what a failed ``assert`` should show."""
         return str(self)
 
-    def document(self) -> Iterator[Block]:
-        """Yield the answer."""
-        return document(self)
+    def document(self, *, command: Sequence[str] = ()) -> Iterator[Block]:
+        """Yield the answer. ``command`` has the words that repeat a saved run, apart from its file."""
+        return document(self, command)
 
     @property
     def exit_status(self) -> int:

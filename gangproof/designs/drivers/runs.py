@@ -142,6 +142,13 @@ class Run:
         return self.kind, "" if self.kind is Kind.VALUE else self.detail.partition("\n")[0].partition(": ")[0]
 
     @property
+    def is_error_in_spec(self) -> bool:
+        """Whether it has failed at a step that is enabled, and so only by a fault such as a value out of range."""
+        if self.kind is not Kind.STEP:
+            return False
+        return bool(self._tracker.enabled(self.candidates, self._tracker.instances(self.records[-1].patterns)))
+
+    @property
     def dead_end(self) -> Rest | None:
         """The latest rest, if the run is still there and has tried every offer in vain."""
         if self.missing_element or not self.evidence.rests:

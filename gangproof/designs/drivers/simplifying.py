@@ -143,7 +143,7 @@ class Simplifier:
         unchecked = unchecked_at(self._space, point, machine, is_reference=self._subject.is_reference)
         with contextlib.suppress(InputError), self._subject.search_at(machine, unchecked) as search:
             run = search.play(best.run.seed, lambda _: sent, is_fresh=True)
-            if run.fault == best.run.fault:
+            if run.fault == best.run.fault and run.is_error_in_spec == best.run.is_error_in_spec:
                 self.best = Failing(point, machine, run)
         return self.best is not best
 

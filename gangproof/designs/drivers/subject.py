@@ -86,10 +86,12 @@ class Subject:
             yield self._search(self._words(machine, self._reply_to_start(connection), unchecked), connection)
 
     @contextmanager
-    def misinformed(self, search: Search, parameters: Mapping[str, object]) -> Iterator[Search]:
-        """Judge the driver as ``search`` does, but give it other ``parameters``."""
-        with closing(self._connection.fresh(parameters)) as connection:
-            yield Search(search.words, connection, self.seed, self._check_time, self._show_progress)
+    def misinformed(self, search: Search, told: Mapping[str, object]) -> Iterator[Search]:
+        """Judge the driver as ``search`` does, but give it the values in ``told``. Its runs are not counted."""
+        with closing(self._connection.fresh({**search.words.machine.parameters, **told})) as connection:
+            yield Search(
+                search.words, connection, self.seed, self._check_time, lambda _: None, is_isolated=search.is_isolated
+            )
 
     def _connect(self, machine: Machine) -> Connection:
         if self.is_reference:

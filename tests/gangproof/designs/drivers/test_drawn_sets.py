@@ -1,6 +1,7 @@
 """A test without sizes finds the bugs that need other sizes, and blames no driver for a value that it does not take."""
 
 import json
+import random
 import shlex
 import sys
 from pathlib import Path
@@ -9,6 +10,7 @@ import jsonschema
 import pytest
 
 import gangproof
+from model.language import Machine, require
 from tests.helpers.gangproof.drivers import Driver
 from tests.helpers.gangproof.quota import Right, quota_spec
 from tests.helpers.paths import ROOT
@@ -142,6 +144,61 @@ def test_a_program_is_blamed_only_for_the_values_that_it_reads(quota, fits, outc
     Path("mine.py").write_text(PROGRAM.format(quota=quota, fits=fits))
     result = fuzz(f"exec:{shlex.quote(sys.executable)} -S mine.py", draws=12, inputs=1000)
     assert (result.outcome, "quota" in result.draws.fixed) == (outcome, is_fixed)
+
+
+@pytest.mark.parametrize(("quota", "outcome"), [(lambda given: 4, "passed"), (lambda given: given or 9, "violated")])
+def test_replies_that_depend_on_chance_do_not_show_that_a_value_is_read(quota, outcome):
+    chance = random.Random(1)  # as the order of a map in Go, it does not follow the seed of a run
+
+    class Shuffling(Right):
+        def __init__(self, **given):
+            super().__init__(given["size"], quota(given["quota"]))
+
+        def observed(self):
+            return {f"phase[{gang}]": "DONE" for gang in self.phase if self.is_done(gang) and chance.random() < 0.5}
+
+        def is_done(self, gang):
+            return self.phase[gang] == "DONE"
+
+    result = fuzz(Shuffling)
+    assert (result.outcome, "quota" in result.draws.fixed) == (outcome, outcome == "passed")
+
+
+def counting(limit: int = 2) -> Machine:
+    """At a limit of 0, its first step leaves the range."""
+    m = Machine("counting")
+    count = m.scalar("count", range(limit + 1), init=0)
+
+    @m.action
+    def add():
+        require((count == 0) | (count < limit))
+        count.next = count + 1
+
+    @m.action
+    def reset():
+        count.next = 0
+
+    return m
+
+
+class Counter:
+    inputs = ("add", "reset")
+
+    def __init__(self, limit):
+        self.count = 0
+
+    def perform(self, action):
+        self.count = self.count + 1 if action == "add" else 0
+
+    def observed(self):
+        return {"count": self.count}
+
+
+def test_an_error_in_the_spec_at_an_undeclared_zero_is_not_the_drivers():
+    result = fuzz(Counter, counting, draws=8, inputs=400)
+    assert (result.outcome, result.draws.skipped) == ("passed", 1)
+    assert "limit=0" in result.draws.why_skipped
+    assert fuzz(Counter, counting, draws=0, limit=0).outcome == "violated"
 
 
 def test_a_saved_value_that_the_driver_does_not_take_is_refused():

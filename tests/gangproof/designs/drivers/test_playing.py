@@ -61,6 +61,12 @@ def test_another_failure_is_named_but_is_not_the_flaw(flaw):
     assert "ZeroDivisionError" in result.played.other_failure
 
 
+def test_a_step_that_a_repaired_spec_forbids_is_not_said_to_be_left_out(flaw):
+    result = play(Flawed, flaw, counts_launching=True)
+    assert (result.outcome, result.played.parting_step) == ("unknown", None)
+    assert "admit(gang2)" in result.played.other_failure
+
+
 def test_the_flaw_is_found_if_the_code_needs_other_inputs(flaw):
     class Slow(Flawed):
         """It admits one gang in every second cycle, and the spec has no cycles."""
@@ -146,6 +152,49 @@ def retrying(retries: bool = True) -> Machine:
             return state == 3
 
     return m
+
+
+def recoverable(retries: bool = True) -> Machine:
+    """Without ``retries``, the first property fails as soon as the second."""
+    m = Machine("recoverable")
+    state = m.scalar("state", range(3), init=0)
+
+    @m.action
+    def attempt():
+        require(state == 0)
+        state.next = 1
+
+    @m.action
+    def fail():
+        require(state == 1)
+        state.next = 0 if retries else 2
+
+    @m.possible
+    def can_start_again():
+        return state == 0
+
+    @m.always
+    def never_gives_up():
+        return state != 2
+
+    @m.sometimes
+    def tries():
+        return state == 1
+
+    return m
+
+
+def test_a_property_that_no_run_violates_is_passed_over_or_refused(capsys):
+    spec = f"{__name__}:recoverable"
+    assert run(["diff", spec, spec, "--new", "retries=false", "--json"]) == 1
+    Path("change.json").write_text(capsys.readouterr().out)
+    change = gangproof.diff(recoverable, recoverable, new_parameters={"retries": False})
+    for replay in ("change.json", change):
+        result = play(Failing, replay, recoverable, options={"failures": 1})
+        assert (result.outcome, result.sought) == ("violated", "never_gives_up")
+    assert run(["check", spec, "--property=tries", "--trace=witness.json", "--trace-format=itf"]) == 0
+    with pytest.raises(gangproof.UserError, match="tries"):
+        play(Failing, "witness.json", recoverable, options={"failures": 1})
 
 
 class Failing:
