@@ -74,6 +74,8 @@ class TaskGroup:
         """The number of pods, including those above the minimum."""
         return self.min_member if self.size is None else self.size
 
+    most = max_pods
+
     @property
     def pod_resource(self) -> Resources:
         """The request of one member, including one of ``pods``."""

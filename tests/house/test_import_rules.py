@@ -223,7 +223,7 @@ def test_packages_import_only_declared_dependencies() -> None:
         if (top := name.split(".")[0]) not in sys.stdlib_module_names
         and top not in PACKAGES
         and (path.name, top) != ("pytest_plugin.py", "pytest")  # only pytest itself loads it
-        and (path.name, top) != ("in_release_0.11.py", "IPython")  # only for a user who has a notebook
+        and (path.name, top) != ("in_old_release.py", "IPython")  # only for a user who has a notebook
         and not (drawing if path.parent.name == "figures" or path.stem in DRAWING else declared)
         & {canonicalize_name(owner) for owner in owners.get(top, [])}
     ]

@@ -1,4 +1,4 @@
-"""Fetches release 0.11.0, and runs the script beside this file with it."""
+"""Fetches release 0.11.0, and runs the script of the migration with it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from gangproof.runtime.errors import FileError, UserError
 
 COMMIT: Final = "7cef6b2cc46721ef91df3dc7fcd5f0b4be2d3706"
 """Release 0.11.0 in the project's history."""
-_SCRIPT: Final = Path(__file__).with_name("in_release_0.11.py")
+_SCRIPT: Final = Path(__file__).with_name("scripts") / "in_old_release.py"
 _OF_A_REPOSITORY: Final = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_OBJECT_DIRECTORY")
 
 
@@ -27,7 +27,7 @@ def rewrite(file: Path, target: Path, words: Sequence[str], old_python: str | No
     report = target.with_name("report")
     environment = dict(os.environ)
     if old_python is None:
-        # This interpreter has the libraries that the old release needs.
+        # This interpreter has the libraries that the old release needs for specs.
         paths = [str(fetched(target.with_name("release"))), environment.get("PYTHONPATH")]
         environment["PYTHONPATH"] = os.pathsep.join(filter(None, paths))
     python = old_python or sys.executable

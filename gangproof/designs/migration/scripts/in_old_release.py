@@ -1,7 +1,7 @@
-"""Rewrites a stored file. This script runs under release 0.11.0, so it imports the modules of that release.
+"""Rewrites a stored file. This script imports the modules of release 0.11.0, so it is in no package of this one.
 
-    python in_release_0.11.py FILE TARGET REPORT SPEC [NAME=VALUE]...
-    python in_release_0.11.py FILE TARGET REPORT --run PROGRAM [ARGUMENT]...
+    python in_old_release.py FILE TARGET REPORT SPEC [NAME=VALUE]...
+    python in_old_release.py FILE TARGET REPORT --run PROGRAM [ARGUMENT]...
 
 Only the user's program may know the spec of a file, as in a notebook. So the script replaces the function by which
 0.11.0 opens that kind of file, and then runs the program, or the same call for SPEC. The replacement gets the machine.
@@ -284,6 +284,8 @@ def main(first: str, *others: str) -> NoReturn:
         fail(str(error))
     except SystemExit:
         pass
+    except ModuleNotFoundError as error:
+        fail(f"release 0.11.0 finds no module {error.name}. Install both in one environment, and give --old-python")
     except Exception as error:  # noqa: BLE001 - the user's program may raise anything
         fail(f"under release 0.11.0, {''.join(traceback.format_exception_only(error)).strip()}")
     if REPORT.exists():
