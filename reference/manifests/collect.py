@@ -139,6 +139,8 @@ class Collection(Contents):
             pass  # Helm prints these between the manifests
         elif is_named:
             raise root.error(f"{_ANYTHING}; `gangproof example greedy-loses` writes a small example")
+        elif isinstance(content, dict) and {"apiVersion", "metadata", "spec"} <= content.keys():
+            self.notices.lost_objects(f"skipping the object at {root.location}, which has no kind", "")
         else:
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
 

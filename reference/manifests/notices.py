@@ -129,6 +129,11 @@ class Notices:
             self.caveats[caveat] = None
             self.add(field, caveat.text, f"caveat {caveat.subject}")
 
+    def lost_objects(self, text: str, file: str) -> None:
+        """Report objects of a folder that are plainly part of the input, and may be any work. It is also a warning."""
+        self.general_caveat(Caveat("lost objects", text, is_about_input=True), file)
+        self.unread_work.add("lost objects")
+
     def namespace_caveat(self, namespace: str, field: Field, caveat: Caveat) -> None:
         """Attach a caveat to the gangs of one namespace, which need not be read yet. It is also a warning."""
         if (namespace, caveat) not in self._namespace_caveats:

@@ -20,6 +20,7 @@ from reference.parsing.progress import Progress
 from reference.parsing.reading import format_of_bytes, read_documents
 
 _KIND: Final = re.compile(rb"""\bkind["']?\s*:\s*["']?(\w+?)(?:List)?\b""")
+_WORK: Final = re.compile(rb"^kind: *(Pod|PodGroup|Workload|\w*Job(Set)?|RayCluster)\s*$", re.MULTILINE)
 _ELEMENT_KIND: Final = re.compile(rb"^  kind: (\w+)", re.MULTILINE)
 _INPUT_KEY: Final = re.compile(
     rb"""^(items:\s*-|partitions:|tiers:|apiVersion: *config\.kueue)"""
@@ -38,6 +39,8 @@ _NOT_OBJECTS: Final = {
         "the file has an error message from kubectl instead of objects"
     ),
 }
+_FAILED_LIST: Final = re.compile(rb"\s*(Error from server \((?!NotFound)|Unable to connect|The connection to)")
+"""Unlike the errors about a kind that the cluster lacks, these hide objects that may exist."""
 
 
 def read_files(files: Sequence[tuple[Path, bool]], collection: Collection, progress: Progress) -> list[str]:
@@ -90,9 +93,11 @@ class _Reader:
             if pattern.match(data):
                 if is_named:
                     raise ManifestError(message, "", file, 1)
-                self._notices.general_caveat(
-                    Caveat("skipped files", f"skipping {path.name}: {message}", effects=Effect.ASSUMES), file
-                )
+                text = f"skipping {path.name}: {message}"
+                if _FAILED_LIST.match(data):
+                    self._notices.lost_objects(text, file)
+                else:
+                    self._notices.general_caveat(Caveat("skipped files", text, effects=Effect.ASSUMES), file)
                 return False
         if not is_named and not has_input_suffix(path.name) and not self._may_matter(data):
             self._notices.add_general(f"skipping {path.name}, which has no objects that are read", file)
@@ -104,6 +109,9 @@ class _Reader:
             roots = read_documents(path, data, self._progress)
         except ManifestError as error:
             if is_template(data, error):
+                if not is_named and _WORK.search(data):
+                    self._notices.lost_objects(f"skipping the template {path.name}: render it first", file)
+                    return False
                 if not is_named:
                     return self._skip(file, data, Unrendered.TEMPLATE)
                 message = "this is a template: render it first, for example with `helm template`"

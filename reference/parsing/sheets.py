@@ -77,8 +77,7 @@ def read_sheet(file: str, text: str, is_known: Callable[[str], bool], *, may_cut
     header = titles[number - 1]
     if delimiter := _delimiter(header):
         head = tables.Header(tuple(_names(header)), number, delimiter)
-        cells = {line: cells for line, cells in tables.cells_by_line(file, text, head) if cells != [_FENCE]}
-        return Sheet(file, head, cells, is_csv=True)
+        return Sheet(file, head, dict(tables.cells_by_line(file, text, head)), is_csv=True)
     body = dict(_body(file, lines, number))
     if _BARS.search(header):
         columns, rows = _between_bars(file, header, body, may_cut=may_cut)

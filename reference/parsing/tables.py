@@ -15,7 +15,7 @@ _TOTALS: Final = frozenset({"total", "totals", "grand total"})
 MAX_TITLE_LINES: Final = 20
 _MIN_KNOWN_COLUMNS: Final = 3
 _COMMENT: Final = re.compile(r"# \D")
-_NOTE: Final = re.compile(r"#.*|\(.*\)|.*: .*|.* .*[.:]")
+_NOTE: Final = re.compile(r"```|#.*|\(.*\)|.*: .*|.* .*[.:]")
 """A lone cell that is plainly no name, such as ``Source: our cluster`` or ``(12 rows)``."""
 _MEASURES: Final = frozenset({"ms", "s", "min", "h", "kb", "mb", "gb", "tb", "kib", "mib", "gib", "tib"})
 _COUNTS: Final = re.compile("-|#|%|count|(byte|card|core|v?cpu|gpu|node|pod)s?")

@@ -84,7 +84,8 @@ def is_unknown(text: str) -> bool:
 
 
 def without_spaces(text: str) -> str:
-    """Return ``1 500,25`` as ``1500.25``, and any other text as it is. A space is never a decimal mark."""
+    """Return ``1 500,25`` as ``1500.25``, and full-width digits as ASCII. A space is never a decimal mark."""
+    text = text if text.isascii() else text.translate(_FULL_WIDTH)
     return "".join(text.split()).replace(",", ".") if _SPACED.fullmatch(text) else text
 
 
@@ -124,7 +125,7 @@ def amount(text: str, what: str, unit: Unit, least: int = 0) -> int:
     if text.isdigit() and text.isascii() and len(text) <= 20:
         number = round(int(text) * unit)
     else:
-        text = without_spaces(text.translate(_FULL_WIDTH))
+        text = without_spaces(text)
         is_number = _NUMBER.fullmatch(text)
         if not is_number or "," in text:
             refuse_grouped_digits(text, what)

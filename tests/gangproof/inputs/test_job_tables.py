@@ -369,8 +369,9 @@ def test_each_command_warns_that_a_file_without_submitted_goes_by_name(table, ca
         CSV + "\nSource: our cluster\n",
         CSV + ",,\n(4 rows),,\n",
         CSV.replace("big1", "# small,1,1\n# The large ones\nbig1"),
+        f"```csv\n{CSV}```\n",
     ],
-    ids=["units", "source", "count", "comments"],
+    ids=["units", "source", "count", "comments", "fence"],
 )
 def test_rows_that_describe_the_table_are_no_jobs(table, text):
     result = first_fit(table(text))
@@ -431,3 +432,7 @@ def test_a_dataframe_takes_groups_beside_it_and_gives_throughputs(table):
     assert [job.ended for job in result.run.jobs] == [2000]
     with pytest.raises(UserError, match="DataFrame is no input"):
         gangproof.explain_pending(rates)
+
+
+def test_a_count_may_have_full_width_digits():
+    assert first_fit([{"members": "\uff12", "gpus": 1}]).cluster.applications[0].members == 2

@@ -313,3 +313,21 @@ def test_the_groups_of_a_composite_keep_their_doubts(tmp_path):
     child["resourceClaims"] = [{"name": "fabric", "resourceClaimName": "fabric"}]
     groups.write_text(yaml.safe_dump_all(documents))
     assert list(gangproof.schedule(tmp_path).doubts) == ["ns/serve"]
+
+
+@pytest.mark.parametrize(
+    ("text", "is_in_doubt"),
+    [
+        (yaml.safe_dump(job("other")).replace("kind:", "Kind:"), True),
+        (yaml.safe_dump(job("other")).replace("other", "{{ .Release.Name }}-job"), True),
+        ("Error from server (Forbidden): pods is forbidden\n", True),
+        ('error: the server doesn\'t have a resource type "podgroups"\n', False),
+        ("site_name: notes\n", False),
+    ],
+    ids=["no kind", "template", "forbidden", "no such kind", "of another tool"],
+)
+def test_a_skipped_file_of_a_folder_is_a_doubt_if_it_hides_objects(text, is_in_doubt, tmp_path):
+    (tmp_path / "cluster.yaml").write_text(yaml.safe_dump_all([NODE, job("plain")]))
+    (tmp_path / "other.yaml").write_text(text)
+    for command in (gangproof.place, gangproof.schedule, gangproof.explain_pending):
+        assert bool(command(tmp_path).doubts) == is_in_doubt
