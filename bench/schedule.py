@@ -23,7 +23,9 @@ HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent)]
 
 from reference.parsing.document import json_field  # noqa: E402  after the path is set
-from reference.schedulers.ray import read_problem, reply_json, schedule  # noqa: E402
+from reference.schedulers.ray.read import read_problem  # noqa: E402
+from reference.schedulers.ray.reply import reply_json  # noqa: E402
+from reference.schedulers.ray.scheduler import schedule  # noqa: E402
 
 Json = dict[str, Any]
 

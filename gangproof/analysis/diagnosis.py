@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from gangproof.analysis.verification.analysis import Analysis
 
 
-__all__ = ["BLOCKED", "Answer", "Diagnosis", "Outlook", "Prospects", "diagnose", "prospects"]
+__all__ = ["BLOCKED", "Answer", "Diagnosis", "Outlook", "Prospects", "prospects"]
 
 
 def prospects(
@@ -41,16 +41,3 @@ def prospects(
     from gangproof.analysis.verification.analysis import Analysis
 
     return Outlooks(analysis or Analysis(cluster, policy, options, run), time_limit).prospects(gangs)
-
-
-def diagnose(
-    cluster: Cluster,
-    policy: str,
-    run: PolicyRun | None = None,
-    *,
-    options: Mapping[str, object] | None = None,
-    gangs: Collection[str] | None = None,
-    time_limit: float = 10.0,
-) -> tuple[Diagnosis, ...]:
-    """Return the diagnoses of ``prospects``."""
-    return prospects(cluster, policy, run, options=options, gangs=gangs, time_limit=time_limit).pending

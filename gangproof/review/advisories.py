@@ -18,7 +18,7 @@ from reference.manifests import System
 from reference.manifests.core.releases import version_of
 
 if TYPE_CHECKING:
-    from reference.schedulers.ray import SchedulingRequest
+    from reference.schedulers.ray.request import SchedulingRequest
 
 
 @dataclass(frozen=True, slots=True)

@@ -192,7 +192,7 @@ def with_fixes(
     gangs: Sequence[str] = (),
     skip_waiting: bool = False,
 ) -> Review:
-    """Return the review with verified fixes. The arguments are those of ``find_fixes``.
+    """Return the review with verified fixes. The arguments are those of ``fixes_of``.
 
     ``quick`` looks for one fix of each violation, in small clusters only.
     """

@@ -28,7 +28,7 @@ from solver_placement.comparison.compare import PolicyResult
 
 if TYPE_CHECKING:
     from gangproof.placements.launches.api import LaunchComparison
-    from reference.schedulers.ray import SchedulingRequest
+    from reference.schedulers.ray.request import SchedulingRequest
 
 MAX_DETAILED_NODES = 64
 """A review of a larger cluster leaves the witness and the fewest nodes to ``gangproof compare``."""

@@ -19,7 +19,7 @@ from reference.parsing.pipes import pipes_read_once
 
 if TYPE_CHECKING:
     from gangproof.analysis.editing.source import Source
-    from reference.schedulers.ray import SchedulingRequest
+    from reference.schedulers.ray.request import SchedulingRequest
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,9 @@ source text, it is also available under ``exec`` and for standard input. `byteco
 Python versions. `slips` finds code that is only probably a mistake.
 """
 
-from model.language.data import Delivery, Message, Order, Record, RecordType, record
+from model.language.data.channels import Message, Order
+from model.language.data.records import Record, RecordType, record
+from model.language.data.store import Delivery
 from model.language.data.subsets import choose_subset
 from model.language.machine.machine import Action, Cell, Machine, SortDeclaration, describe_domain
 from model.language.machine.stages import in_order, then

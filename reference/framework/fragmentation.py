@@ -80,15 +80,6 @@ def pod_classes(groups: Iterable[TaskGroup]) -> tuple[PodClass, ...]:
     return tuple(PodClass(request, constraints, count) for (request, constraints), count in counts.items())
 
 
-def node_fragmentation(node: Node, free: Mapping[str, int], devices: Sequence[int], pod: PodClass, gpu: str) -> int:
-    """Return F_n(m) in thousandths of a GPU, from the node's ``free`` resources and free ``devices``."""
-    asked = pod.request.amount(gpu)
-    others = node.counted(Resources({name: amount for name, amount in pod.request.items() if name != gpu}))
-    if asked == 0 or not node.admits(pod.constraints) or not others.fits_in(Resources(free)):
-        return sum(devices)
-    return unusable(asked, devices)
-
-
 def unusable(asked: int, devices: Sequence[int]) -> int:
     """Return the idle GPU that a request of ``asked`` thousandths cannot use. If it does not fit, that is all."""
     whole, part = divmod(asked, DEVICE)
@@ -133,7 +124,7 @@ class Fragmentation:
         self.sum -= self._of.pop(node, 0)
 
     def _weighted(self, node: Node, free: Mapping[str, int], devices: Sequence[int]) -> int:
-        """Return the sum of count x ``node_fragmentation`` over the classes, sharing the common work."""
+        """Return the sum of count x F_n(m) over the classes, in thousandths of a GPU, sharing the common work."""
         idle = sum(devices)
         by_ask: dict[int, int] = {}
         total = 0

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Hashable, Mapping
 from typing import Final, Self
 
-from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Resources
+from reference.cluster import MEMORY, PODS, VCORE, Node, Resources
 from reference.cluster.cards import cards_of, short_of_cards
 
 DEFAULT_CPU: Final = 100
@@ -98,14 +98,3 @@ class NodeState:
         other.cpu, other.memory, other._key = self.cpu, self.memory, self._key
         other.cards = self.cards and {name: own.copy() for name, own in self.cards.items()}
         return other
-
-
-def node_states(cluster: Cluster) -> dict[str, NodeState]:
-    """Return the state of every node with all bound pods counted."""
-    states = {node.name: NodeState(node) for node in cluster.nodes}
-    for pod in cluster.running:
-        states[pod.node].change(pod.resources, 1, pod.name)
-    for pod in cluster.foreign:
-        if pod.node in states:
-            states[pod.node].itemise(pod.resources)
-    return states

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import pkgutil
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable
 from dataclasses import replace
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 
 from reference.errors import InputError
 from reference.framework.options import unknown_name
 from reference.framework.policy import Policy, PolicyLike, PolicyName
 
-T = TypeVar("T")
 EXEC: Final = "exec:"
 
 _HEURISTICS = [
@@ -25,7 +24,7 @@ _LOCATIONS: dict[str, str] = {
     "yunikorn-current": "reference.schedulers.yunikorn.current.policy:CURRENT",
     "volcano": "reference.schedulers.volcano.policy:POLICY",
     "kubernetes": "reference.schedulers.kubernetes.policy:POLICY",
-    "kueue": "reference.schedulers.kueue:POLICY",
+    "kueue": "reference.schedulers.kueue.policy:POLICY",
     **dict.fromkeys(_HEURISTICS, "reference.schedulers.heuristics:policy"),
     **dict.fromkeys(_GPU_RULES, "reference.schedulers.gpu_sharing:policy"),
 }
@@ -96,32 +95,3 @@ def without_validation(name: str) -> str:
     guard: Any = policy.schedule
     lenient.policy = replace(policy, schedule=replace(guard, validates=False))
     return lenient
-
-
-class RegistryView(Mapping[str, T]):
-    """A read-only mapping from policy names to one aspect of each policy."""
-
-    def __init__(self, aspect: Callable[[Policy], T], names: Iterable[str] | None = None) -> None:
-        self._aspect = aspect
-        self._names = _LOCATIONS.keys() if names is None else tuple(names)
-
-    def __getitem__(self, name: str) -> T:
-        if name not in self._names:
-            raise KeyError(name)
-        return self._aspect(get_policy(name))
-
-    def __iter__(self) -> Iterator[str]:
-        return iter(self._names)
-
-    def __len__(self) -> int:
-        return len(self._names)
-
-    def copy(self) -> dict[str, T]:
-        """Return a dictionary. This and ``|`` are what a ``MappingProxyType`` adds to a mapping."""
-        return dict(self)
-
-    def __or__(self, other: Mapping[str, T]) -> dict[str, T]:
-        return {**self, **other}
-
-    def __ror__(self, other: Mapping[str, T]) -> dict[str, T]:
-        return {**other, **self}

@@ -22,7 +22,7 @@ from reference.manifests.assembly.peers import link_peers, note_missing_services
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.assembly.uncounted_usage import usage_doubts
 from reference.manifests.assembly.unread import has_ended, unread_caveats
-from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
+from reference.manifests.autoscalers import read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.leftovers import Leftovers
 from reference.manifests.core.objects import CORE, is_stored
@@ -51,7 +51,6 @@ if TYPE_CHECKING:
 QUEUE_SYSTEMS: Final = (KUEUE, YUNIKORN, VOLCANO, KAI, KUBERNETES)
 """In the order in which they claim pods. Kueue admits a workload before any scheduler sees it."""
 
-AUTOSCALER: Final = cluster_autoscaler.AUTOSCALER
 _MAX_SKIPPED: Final = 30
 _ONE_NAMESPACE: Final = Caveat(
     "missing pods",

@@ -5,21 +5,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Final
 
 from reference.cluster import Cluster
-from reference.cluster.features import Feature, refuse
-from reference.framework.policy import Scheduler
-from reference.framework.registry import RegistryView, get_policy
-from reference.schedulers.result import LogEntry, ScheduleResult
+from reference.cluster.features import refuse
+from reference.framework.registry import get_policy
+from reference.framework.result import ScheduleResult
 
-POLICIES: Final[Mapping[str, Scheduler]] = RegistryView(
-    lambda policy: policy.schedule, ("yunikorn", "yunikorn-current", "volcano", "kubernetes")
-)
+POLICIES: Final = ("yunikorn", "yunikorn-current", "volcano", "kubernetes")
 """The policies that are bound to a spec."""
-SUPPORTED_FEATURES: Final[Mapping[str, frozenset[Feature]]] = RegistryView(lambda policy: policy.features, POLICIES)
-"""The features that each of ``POLICIES`` supports."""
 
 
 def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> ScheduleResult:
@@ -30,6 +24,3 @@ def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> S
     chosen = get_policy(policy)
     refuse(cluster, chosen.supported_on(cluster, options), policy)
     return chosen.schedule(cluster, **options)
-
-
-__all__ = ["SUPPORTED_FEATURES", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]

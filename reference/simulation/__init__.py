@@ -7,22 +7,8 @@ random failures. The tests recompute the metrics from the log alone.
 from reference.simulation.engine import Run, simulate
 from reference.simulation.metrics import Metrics
 from reference.simulation.scheduler import OnlineScheduler
-from reference.simulation.schedulers import POLICIES, make
-from reference.simulation.settings import AutoscalerSettings, NodeTypeSettings, Settings
-from reference.simulation.workload import Job, NodeChange, PodFailure, Workload
+from reference.simulation.schedulers import make
+from reference.simulation.settings import Settings
+from reference.simulation.workload import Job, Workload
 
-__all__ = [
-    "POLICIES",
-    "AutoscalerSettings",
-    "Job",
-    "Metrics",
-    "NodeChange",
-    "NodeTypeSettings",
-    "OnlineScheduler",
-    "PodFailure",
-    "Run",
-    "Settings",
-    "Workload",
-    "make",
-    "simulate",
-]
+__all__ = ["Job", "Metrics", "OnlineScheduler", "Run", "Settings", "Workload", "make", "simulate"]

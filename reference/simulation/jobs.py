@@ -156,11 +156,6 @@ class TrackedJob:
         return self.job.application
 
     @property
-    def life(self) -> tuple[int, bool]:
-        """A value that changes when an attempt ends."""
-        return self.attempt, self.state.is_over
-
-    @property
     def is_whole(self) -> bool:
         """Whether the minimum of every group, and that of the gang, has been bound in this attempt."""
         application = self.rest.application

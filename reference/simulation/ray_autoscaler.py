@@ -13,8 +13,10 @@ from collections.abc import Mapping, Sequence
 
 from reference.cluster import MEMORY, PODS, VCORE, Constraints, Node, Operator
 from reference.errors import InputError
-from reference.schedulers import ray
+from reference.schedulers.ray import request as ray
+from reference.schedulers.ray.arithmetic import EXACT
 from reference.schedulers.ray.request import LabelSelector
+from reference.schedulers.ray.scheduler import schedule
 from reference.simulation.autoscaler import Answer, NodeView, Waiting, node_of
 from reference.simulation.settings import AutoscalerSettings
 
@@ -42,9 +44,9 @@ class RayAutoscaler:
             instances=tuple(_instance(view) for view in nodes),
             gangs=tuple(_gang(each) for each in waiting),
             idle_timeout_s=self._settings.idle_timeout_ms / 1000,
-            arithmetic=ray.EXACT,
+            arithmetic=EXACT,
         )
-        reply = ray.schedule(request)
+        reply = schedule(request)
         gone = tuple(node.instance for node in reply.to_terminate if node.instance)
         return Answer({name: count for name, count in reply.to_launch.items() if name != OWN}, gone)
 
@@ -83,7 +85,7 @@ def _amount(name: str, amount: int) -> tuple[str, int]:
         return "CPU", amount * 10
     if name == "gpu" or name.endswith("/gpu"):
         return "GPU", amount * 10
-    return ("memory" if name == MEMORY else name), amount * ray.EXACT.unit
+    return ("memory" if name == MEMORY else name), amount * EXACT.unit
 
 
 def label_selectors(constraints: Constraints) -> tuple[LabelSelector, ...]:

@@ -25,22 +25,19 @@ from reference.cluster import (
     Resources,
     TaskGroup,
 )
+from reference.cluster.neighbours import PodAffinityTerm
+from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.schedulers import POLICIES, schedule
 from reference.schedulers.heuristics import HEURISTICS
-from reference.schedulers.kubernetes import (
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.api import (
     CompositePodGroup,
-    Options,
-    Outcome,
-    Pod,
     PodAffinity,
-    PodAffinityTerm,
-    PodGroup,
-    PodSpec,
-    Scheduler,
-    ScoringStrategy,
     TopologySpreadConstraint,
     WhenUnsatisfiable,
 )
+from reference.schedulers.kubernetes.events import Outcome
+from reference.schedulers.kubernetes.options import Options
 from solver_placement.small_scope.world import Gang, Machine, Member, World
 
 Play = Callable[[World], int]

@@ -107,23 +107,6 @@ class World:
             **({"quota": self.quota} if self.quota else {}),
         }
 
-    @classmethod
-    def of_json(cls, data: dict[str, Any]) -> Self:
-        """Invert ``to_json``."""
-        machines = tuple(Machine(**{**m, "room": tuple(m["room"])}) for m in data["nodes"])
-        gangs = tuple(
-            Gang(
-                tuple(
-                    Group(tuple(map(_member, group["pods"])), group["least"], group.get("within", ""))
-                    for group in gang["groups"]
-                ),
-                gang.get("least", 1),
-                gang.get("within", ""),
-            )
-            for gang in data["gangs"]
-        )
-        return cls(machines, gangs, data.get("quota", 0))
-
 
 def _within(key: str) -> dict[str, str]:
     return {"within": key} if key else {}
@@ -132,13 +115,6 @@ def _within(key: str) -> dict[str, str]:
 def _plain(what: Machine | Member) -> dict[str, Any]:
     names = [name for name in type(what).__slots__ if getattr(what, name)]
     return {name: getattr(what, name) for name in names}
-
-
-def _member(data: dict[str, Any]) -> Member:
-    pairs: dict[str, Any] = {
-        name: tuple(map(tuple, data[name])) for name in ("near", "apart", "spread") if name in data
-    }
-    return Member(**{**data, **pairs, "asks": tuple(data["asks"])})
 
 
 def _gang_orders(gang: Gang) -> Iterator[Gang]:

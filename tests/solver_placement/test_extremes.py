@@ -15,13 +15,14 @@ from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Reso
 from reference.cluster.cards import GaveUp
 from reference.validate import validate
 from reference.validate.gangs import shares_fit
-from solver_placement import METHODS, solve
+from solver_placement import solve
 from solver_placement.classes.arrange import _by_completion, arrange
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.effort import Effort
 from solver_placement.engine import Outcome, run
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.methods.compiled import compiled
+from solver_placement.solve import METHODS
 from tests.solver_placement.methods.test_dives import inputs
 
 pytestmark = pytest.mark.no_cover

@@ -10,8 +10,9 @@ import pytest
 from reference.cluster import Cluster, Placement
 from reference.manifests import load
 from reference.validate import validate
-from solver_placement import compare, solve
+from solver_placement import solve
 from solver_placement.classes.reduction import reduce_cluster
+from solver_placement.comparison.compare import compare
 from solver_placement.methods.greedy_start import FirstFit
 
 pytestmark = pytest.mark.slow

@@ -29,8 +29,8 @@ from reference.cluster import (
 from reference.placement_metrics import measure
 from reference.schedulers.gpu_sharing import GpuRule, place_gangs
 from reference.validate import validate
-from solver_placement import compare
 from solver_placement.comparison.compaction import compaction
+from solver_placement.comparison.compare import compare
 from tests.helpers.reference.all_policies import ALL_POLICIES
 from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import IS_FULL, example_count

@@ -32,7 +32,9 @@ from reference.cluster import (
 )
 from reference.cluster.status import remainder
 from reference.framework import policy_names
-from solver_placement import METHODS, Status, compare, solve
+from solver_placement import Status, solve
+from solver_placement.comparison.compare import compare
+from solver_placement.solve import METHODS
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.every_placement import good_placements, scores, tiny
 

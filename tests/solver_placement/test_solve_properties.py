@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from reference.cluster import Assignment, Cluster, Node, Placement
 from reference.validate import validate
-from solver_placement import METHODS, Status, solve
+from solver_placement import Status, solve
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.effort import Effort
 from solver_placement.formulations.cpsat import NodeModel
@@ -21,6 +21,7 @@ from solver_placement.methods.counting import is_optimal
 from solver_placement.methods.exact import two_phases
 from solver_placement.methods.found import Found
 from solver_placement.methods.phase import Phase
+from solver_placement.solve import METHODS
 from tests.helpers.reference.strategies import clusters, nodes
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.brute_force import best

@@ -11,9 +11,9 @@ from gangproof.designs.drivers.runs import Kind, Run
 from gangproof.designs.drivers.vocabulary import Vocabulary
 from gangproof.designs.specs import Instance
 from reference.external.drivers import connect
-from reference.schedulers.ray import Autoscaler
+from reference.schedulers.ray.autoscaler import Autoscaler
 from reference.schedulers.ray.instance_manager.subscribers import RayInstaller, RayStopper
-from reference.schedulers.volcano import Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.yunikorn import Core, EventName
 from specs.ray.conformance.binding import NEVER_S
 from tests.helpers.samples import example_count
@@ -63,7 +63,7 @@ def test_ray(monkeypatch, slip, action):
 
 
 def test_volcano(monkeypatch):
-    monkeypatch.setattr("reference.schedulers.volcano.Scheduler.run_session", lambda _: None)
+    monkeypatch.setattr("reference.schedulers.volcano.scheduler.Scheduler.run_session", lambda _: None)
     assert_misses("predicate_cache", "open_session")
 
 

@@ -9,11 +9,9 @@ from gangproof.output.text import WIDTH
 from model.language import Machine
 from model.results.trace import Trace
 
-FORMATS = ("table", "json", "itf", "mermaid")
-
 
 def trace_text(machine: Machine, trace: Trace, form: str, about: str) -> str:
-    """Return ``trace`` in one of ``FORMATS``. ``about`` is its one-line title."""
+    """Return ``trace`` as table, json, itf or mermaid. ``about`` is its one-line title."""
     from model.export.itf import itf
     from model.export.sequence import sequence_diagram
 

@@ -18,13 +18,12 @@ from gangproof.systems import release_of
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster, Placement
-from reference.schedulers.ray import SchedulingRequest
 from reference.schedulers.ray.as_cluster import Decision, decide
 from reference.schedulers.ray.holdings import UNIT, exact
 from reference.schedulers.ray.instance_types import doubt_about_types
 from reference.schedulers.ray.prices import MILLION
 from reference.schedulers.ray.read import load_request
-from reference.schedulers.ray.request import GPU
+from reference.schedulers.ray.request import GPU, SchedulingRequest
 from reference.validate import Violation, validate
 from solver_placement import Solution, Status, solve
 from solver_placement.answer import gap

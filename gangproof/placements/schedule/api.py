@@ -163,7 +163,7 @@ def _owner_of(options: Mapping[str, object] | None, cluster: Cluster) -> str | N
 
 def _autoscale(paths: Sequence[str], options: Mapping[str, object] | None) -> Autoscaled:
     from gangproof.systems.ray.releases import release_caveats
-    from reference.schedulers import ray
+    from reference.schedulers.ray import scheduler as ray
     from reference.schedulers.ray.read import load_request
 
     if options:

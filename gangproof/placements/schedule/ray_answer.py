@@ -12,9 +12,9 @@ from gangproof.output.document import Block, Headline, Table
 from gangproof.placements.wording.placement import caveat_list, release_line
 from gangproof.systems.releases import Release
 from reference.cluster import Caveat
-from reference.schedulers.ray import NodeStatus, SchedulingReply, Source
 from reference.schedulers.ray.dynamics import request_name
-from reference.schedulers.ray.reply import ReplyJson, reply_json
+from reference.schedulers.ray.node import NodeStatus, Source
+from reference.schedulers.ray.reply import ReplyJson, SchedulingReply, reply_json
 from reference.schedulers.ray.request import Counted, ResourceRequest
 
 _CHOICE: Final = (

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
@@ -28,7 +27,6 @@ from gangproof.review.fixes.sizes import first_sizes, smallest
 from gangproof.review.fixes.trials import Goal, Obstacle, Trial, Trials
 from gangproof.systems.remedies.scope import Scope
 from reference.errors import InputError
-from reference.manifests import System
 
 MAX_ALTERNATIVES: Final = 3
 _TRIAL_SECONDS: Final = 3.0
@@ -37,24 +35,6 @@ _GRACE: Final = 0.1
 """The share of the time limit by which the last trial may exceed it."""
 _WORK_FOR_WAITING: Final = 2_000
 """In a large cluster without problems, the nodes and pods of all trials for gangs that only wait."""
-
-
-def find_fixes(
-    *paths: str | Path,
-    system: str | None = None,
-    time_limit: float = 60.0,
-    quick: bool = False,
-    gangs: Sequence[str] = (),
-    skip_waiting: bool = False,
-) -> Fixes:
-    """Search for fixes of each violated check and of each pending gang. Nothing is written.
-
-    The ``gangs`` come first. Other gangs that only have to wait come last, or not at all with ``skip_waiting``.
-    ``quick`` skips all other gangs, and stops at the first fix of each check. Traces and native files have no settings
-    to change, and give no problems. Raises InputError for bad input.
-    """
-    source = Source.read([str(each) for each in paths], System(system) if system else None)
-    return fixes_of(source, time_limit=time_limit, quick=quick, gangs=gangs, skip_waiting=skip_waiting)
 
 
 def fixes_of(
@@ -67,7 +47,12 @@ def fixes_of(
     known: Iterable[Result] = (),
     pending: Iterable[Diagnosis] | None = None,
 ) -> Fixes:
-    """Like ``find_fixes``, for an input that is read. The caller may have its verdicts and all its diagnoses."""
+    """Search for fixes of each violated check and of each pending gang. Nothing is written.
+
+    The ``gangs`` come first. Other gangs that only have to wait come last, or not at all with ``skip_waiting``.
+    ``quick`` skips all other gangs, and stops at the first fix of each check. Traces and native files have no settings
+    to change, and give no problems. The caller may have the input's verdicts and all its diagnoses.
+    """
     if not source.has_settings:
         return Fixes()
     if policy_doubts(source.cluster):  # the search assumes that they admit all, and each fix says so

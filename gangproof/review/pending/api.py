@@ -47,7 +47,7 @@ from solver_placement.explain import (
 )
 
 if TYPE_CHECKING:
-    from reference.schedulers.ray import SchedulingRequest
+    from reference.schedulers.ray.request import SchedulingRequest
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,12 +9,14 @@ from dataclasses import replace
 from gangproof.systems.ray.capacity import copies, matches
 from reference.cluster import Reason, ReasonCode
 from reference.errors import plural, sample
-from reference.schedulers.ray import NodeStatus, SchedulingReply, Source, schedule
 from reference.schedulers.ray.amounts import amount_text
 from reference.schedulers.ray.dynamics import Demand, Dynamics
 from reference.schedulers.ray.holdings import UNIT, exact, reserved_on
+from reference.schedulers.ray.node import NodeStatus, Source
 from reference.schedulers.ray.raylets import Cards
+from reference.schedulers.ray.reply import SchedulingReply
 from reference.schedulers.ray.request import GPU, IMPLICIT_PREFIX, NodeTypeConfig, ResourceRequest
+from reference.schedulers.ray.scheduler import schedule
 
 
 def shown(amount: int, resource: str = GPU) -> str:

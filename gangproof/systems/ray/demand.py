@@ -22,14 +22,14 @@ from reference.cluster import Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 from reference.framework.reasons import reworded
-from reference.schedulers.ray import SchedulingRequest, Source
 from reference.schedulers.ray.amounts import amount_text
 from reference.schedulers.ray.as_cluster import request_prefix
 from reference.schedulers.ray.dynamics import Demand, Dynamics, evicted_nodes, request_name
 from reference.schedulers.ray.holdings import exact, group_of, plain_name
 from reference.schedulers.ray.instance_types import doubt_about
+from reference.schedulers.ray.node import Source
 from reference.schedulers.ray.raylets import expected_reply
-from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeKind, ResourceRequest
+from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeKind, ResourceRequest, SchedulingRequest
 
 CONSTRAINT: Final = "request_resources"
 _STARVED: Final = "will wait forever if the placement groups that fill the nodes need the result"

@@ -16,8 +16,8 @@ from typing import Final
 from gangproof.analysis.search import Search
 from gangproof.analysis.verification.budget import clock
 from gangproof.systems.ray.capacity import may_fit
-from reference.schedulers.ray import schedule
 from reference.schedulers.ray.dynamics import Dynamics, Event, Kind, State, without
+from reference.schedulers.ray.scheduler import schedule
 
 _MAX_HOLDERS: Final = 6
 """The states of rest are enumerated for up to this many groups that hold bundles while they wait."""

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from reference.schedulers.ray import SchedulingRequest
-from reference.schedulers.ray.request import IMPLICIT_PREFIX, ResourceRequest
+from reference.schedulers.ray.request import IMPLICIT_PREFIX, ResourceRequest, SchedulingRequest
 
 
 def pin_of(bundle: ResourceRequest) -> str:

@@ -12,9 +12,10 @@ from gangproof.systems.releases import Difference, Effect, Prediction, Releases
 from reference.cluster import Caveat
 from reference.cluster import Effect as CaveatEffect
 from reference.manifests.core.releases import version_of
-from reference.schedulers.ray import SchedulingReply, SchedulingRequest, TerminationCause
 from reference.schedulers.ray.dynamics import demands_of
-from reference.schedulers.ray.request import IMPLICIT_PREFIX
+from reference.schedulers.ray.node import TerminationCause
+from reference.schedulers.ray.reply import SchedulingReply
+from reference.schedulers.ray.request import IMPLICIT_PREFIX, SchedulingRequest
 
 _Affected = Callable[[SchedulingRequest, SchedulingReply], Iterable[str]]
 """Finds the demand that a difference can affect. An empty name stands for the whole decision."""

@@ -11,8 +11,8 @@ from gangproof.systems.ray.forecast import Fate, Starts, describe
 from reference.cluster import Caveat, Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
-from reference.schedulers.ray import TerminationCause
 from reference.schedulers.ray.dynamics import Kind
+from reference.schedulers.ray.node import TerminationCause
 
 _EVENTS = {Kind.START: Event.BIND, Kind.SCALE: Event.ARRIVE, Kind.FINISH: Event.FINISH, Kind.TIMEOUT: Event.TIMEOUT}
 

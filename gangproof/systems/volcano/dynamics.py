@@ -13,9 +13,9 @@ from reference.dynamics import Cycle, Gang, Scheduler, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
 from reference.framework.result import ScheduleResult
-from reference.schedulers.volcano import Step, StepKind
 from reference.schedulers.volcano.batch import resume
 from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
+from reference.schedulers.volcano.statement import Step, StepKind
 
 
 class VolcanoScheduler(Scheduler):

@@ -13,7 +13,7 @@ from reference.cluster import Application, Cluster, GangState, GangStatus, Node,
 from reference.cluster.edits import is_expected_to_finish, without_pods
 from reference.cluster.status import Lifetime
 from reference.framework import PolicyRun, get_policy
-from reference.schedulers.volcano import Step, StepKind
+from reference.schedulers.volcano.statement import Step, StepKind
 
 MAY_STAY = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 _MAX_ROUNDS = 16

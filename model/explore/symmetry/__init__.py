@@ -5,9 +5,7 @@ or by constants. `group` applies permutations, and `canonical` picks an orbit's 
 does in compiled code. `lift` restores concrete names in traces.
 """
 
-from model.explore.symmetry.canonical import Canonical
 from model.explore.symmetry.classes import symmetry_of
-from model.explore.symmetry.group import Class, Symmetry
-from model.explore.symmetry.lift import Lift, Run
+from model.explore.symmetry.group import Symmetry
 
-__all__ = ["Canonical", "Class", "Lift", "Run", "Symmetry", "symmetry_of"]
+__all__ = ["Symmetry", "symmetry_of"]

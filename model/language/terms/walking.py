@@ -167,17 +167,3 @@ def _joined(op: str, parts: Sequence[Expr]) -> Expr:
         return parts[0]
     half = len(parts) // 2
     return Op(op, BOOL, _joined(op, parts[:half]), _joined(op, parts[half:]))
-
-
-def levels(expr: Expr) -> int:
-    """The nesting depth of ``expr``."""
-    depth: dict[int, int] = {}
-    todo = [expr]
-    while todo:
-        below = children(todo[-1])
-        missing = [child for child in below if id(child) not in depth]
-        if missing:
-            todo += missing
-        else:
-            depth[id(todo.pop())] = 1 + max((depth[id(child)] for child in below), default=0)
-    return depth[id(expr)]

@@ -33,7 +33,7 @@ from reference.framework.policy import Policy
 from reference.framework.reasons import reworded
 from reference.framework.result import Obstacles
 from reference.framework.ties import TIE_SEED
-from reference.schedulers import kubernetes
+from reference.schedulers.kubernetes import batch as kubernetes
 from reference.schedulers.kueue.admission import Admission, Order
 from reference.schedulers.kueue.binding import bind, is_below_admission
 from reference.schedulers.kueue.reasons import why_backing_off, why_evicted, why_looping, why_no_quota
@@ -53,11 +53,6 @@ _NO_TOPOLOGY: Final = "its flavor has no known Topology: kube-scheduler's PodGro
 _GROUPED: Final = "a pod set group gets the tightest domain that holds it: Kueue may choose other nodes"
 LEFT_OUT: Final = (_NO_TOPOLOGY, _GROUPED)
 """The approximations of this policy. Each is a caveat of the gangs that it concerns."""
-
-
-def place(cluster: Cluster) -> Placement:
-    """Return the placement of ``schedule``."""
-    return schedule(cluster).placement
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:

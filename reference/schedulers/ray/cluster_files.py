@@ -1,6 +1,6 @@
 """Reads node types from KubeRay's RayCluster (ray.io/v1) and from the cluster launcher's YAML.
 
-``load_files`` combines one of these with an optional JSON request (``read``) that has no ``node_types``. If that lists
+``read.load_request`` combines one of these with an optional JSON request that has no ``node_types``. If that lists
 no ``instances``, the head and each worker group's ``replicas`` are running and idle. The defaults:
 
 - RayCluster: the bounds are ``minReplicas`` and ``maxReplicas`` times ``numOfHosts``, and the maxima add up to the

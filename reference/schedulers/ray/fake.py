@@ -1,6 +1,6 @@
 """A fake cloud and GCS with fault injection, for tests, scenarios and simulations.
 
-Requests are only recorded. The caller may apply them late, out of order or never. ``carry_out`` applies them all.
+Requests are only recorded. The caller may apply them late, out of order or never.
 """
 
 from __future__ import annotations
@@ -9,9 +9,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from reference.schedulers.ray.arithmetic import Amount
 from reference.schedulers.ray.instance_manager.instance import ManagedInstance
-from reference.schedulers.ray.instance_manager.observed import ClusterState, RayNode, RayNodeStatus
+from reference.schedulers.ray.instance_manager.observed import ClusterState, RayNode
 from reference.schedulers.ray.instance_manager.provider import CloudError, CloudInstance, CloudUnavailableError
 
 
@@ -88,19 +87,3 @@ class FakeInstaller:
         self.attempts[instance.cloud_instance] += 1
         self.fails[instance.cloud_instance] -= 1
         return self.fails[instance.cloud_instance] < 0
-
-
-def carry_out(cloud: FakeCloud, gcs: FakeGcs, resources: Mapping[str, Mapping[str, Amount]]) -> None:
-    """Apply all recorded drains, terminations and launches. A new node has the ``resources`` of its type, all free."""
-    for name, _ in gcs.drained:
-        if name in gcs.nodes and name not in gcs.refuses:
-            gcs.nodes[name] = replace(gcs.nodes[name], status=RayNodeStatus.DEAD)
-    for name in cloud.terminations:
-        cloud.instances.pop(name, None)
-        gcs.nodes = {key: node for key, node in gcs.nodes.items() if node.cloud_instance != name}
-    for _, node_type, count in cloud.launches:
-        for _ in range(count):
-            made = cloud.start(node_type)
-            total = resources[node_type]
-            gcs.nodes[f"n-{made.id}"] = RayNode(f"n-{made.id}", made.id, node_type, total=total, available=total)
-    gcs.drained, cloud.terminations, cloud.launches = [], [], []

@@ -30,10 +30,8 @@ from pathlib import Path
 from typing import Final
 
 from reference.cluster import Caveat
-from reference.errors import InputWarning
 from reference.manifests.quantity import INT64_MAX
-from reference.parsing.document import Field, ManifestError, json_field, only_keys
-from reference.parsing.files import read_text
+from reference.parsing.document import Field, ManifestError, only_keys
 from reference.schedulers.ray.amounts import amount_text
 from reference.schedulers.ray.arithmetic import DOUBLES, EXACT, Amount, Arithmetic
 from reference.schedulers.ray.cluster_files import REQUEST_KEYS, RayFiles, RayNodes, read_files
@@ -62,20 +60,6 @@ from reference.schedulers.ray.status_text import with_status
 Bundle = tuple[tuple[str, Amount], ...]
 _MAX_COUNT: Final = 1_000_000
 """A larger number of nodes or equal requests is taken to be a mistake."""
-
-
-def load(path: Path | str, arithmetic: Arithmetic = DOUBLES) -> SchedulingRequest:
-    """Read the request in a JSON file. Raises ManifestError."""
-    file = Path(path)
-    return read_problem(json_field(read_text(file), str(path)), arithmetic)
-
-
-def load_files(
-    paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES
-) -> tuple[SchedulingRequest, tuple[InputWarning, ...]]:
-    """Return the request in some files, and the warnings of `load_request`."""
-    request, files = load_request(paths, arithmetic)
-    return request, files.warnings
 
 
 def load_request(

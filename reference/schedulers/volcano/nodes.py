@@ -113,10 +113,6 @@ class NodeInfo:
                     own.add(task.resreq.amount(name), task.name)
         return found
 
-    def future_idle(self, name: str) -> int:
-        """Return one resource of ``future``."""
-        return self.idle.get(name, 0) + self.releasing.get(name, 0) - self.pipelined.get(name, 0)
-
     def fits(self, resreq: Mapping[str, int]) -> bool:
         """Return whether the request fits now."""
         return self.state.short_of(resreq) is None

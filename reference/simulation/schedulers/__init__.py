@@ -14,9 +14,7 @@ from reference.external.online import GuardedScheduler, adapter_of
 from reference.framework import Policy, get_policy
 from reference.framework.options import unknown_name
 from reference.framework.policy import PolicyName
-from reference.framework.registry import RegistryView
 from reference.schedulers.packing.heuristic import Order
-from reference.schedulers.packing.room import NodeRule
 from reference.simulation.scheduler import OnlineScheduler
 from reference.simulation.schedulers.baselines import BASELINES, BaselineScheduler, Priority
 from reference.simulation.schedulers.dynamics import DynamicsScheduler, without_work
@@ -67,20 +65,8 @@ def make(
     return adapter(cluster, **arguments)
 
 
-def _factory(policy: Policy) -> Callable[[Cluster, Order, bool, int], OnlineScheduler]:
-    return lambda cluster, order, strict, ms: make(policy.name, cluster, order.value, strict=strict, release_ms=ms)
-
-
 def simulated_features(policy: Policy, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
     """Return the features that a policy supports in a simulation."""
     if not policy.simulator:
         return policy.supported(options) - {Feature.COMPOSITE}
     return getattr(adapter_of(policy.name, policy.simulator), "knows", frozenset())
-
-
-POLICIES: Final = RegistryView(
-    _factory, ("yunikorn", "yunikorn-current", "volcano", "kubernetes", *(rule.value for rule in NodeRule))
-)
-"""The policies with an adapter of their own, as functions of cluster, order, strict and release_ms."""
-SUPPORTED_FEATURES: Final = RegistryView(simulated_features, ("yunikorn-current", "volcano", "kubernetes"))
-"""The features of the adapters that support more than plain gangs."""

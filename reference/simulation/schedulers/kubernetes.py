@@ -16,8 +16,10 @@ from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.framework.quotas import Quotas
 from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.domains import Keys, labelled
-from reference.schedulers.kubernetes import Options, Outcome, Record, Scheduler
+from reference.schedulers.kubernetes import Scheduler
 from reference.schedulers.kubernetes.api import Pod
+from reference.schedulers.kubernetes.events import Outcome, Record
+from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.plan import Plan, keys_of, plan_of
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.scheduler import Bound, Change, Released, SchedulerEvent

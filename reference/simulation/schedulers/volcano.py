@@ -11,13 +11,14 @@ from dataclasses import replace
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.framework.serial_numbers import serial_numbers
-from reference.schedulers.volcano import ROOT, Options, Step, StepKind, TaskStatus
-from reference.schedulers.volcano.api import TaskSpec
+from reference.schedulers.volcano.api import ROOT, TaskSpec, TaskStatus
 from reference.schedulers.volcano.backlog import BacklogScheduler
 from reference.schedulers.volcano.batch import SUPPORTED_FEATURES
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
 from reference.schedulers.volcano.installation import installation
+from reference.schedulers.volcano.options import Options
 from reference.schedulers.volcano.snapshot import are_pods_due, with_pod_group
+from reference.schedulers.volcano.statement import Step, StepKind
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
 from reference.simulation.schedulers.volcano_network import LiveNetwork

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster
-from reference.schedulers.volcano import Scheduler
 from reference.schedulers.volcano.gangs import (
     NO_NETWORK,
     network_of,
@@ -14,6 +13,7 @@ from reference.schedulers.volcano.gangs import (
     topology_of,
     why_inexpressible,
 )
+from reference.schedulers.volcano.scheduler import Scheduler
 
 
 class LiveNetwork:

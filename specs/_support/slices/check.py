@@ -5,7 +5,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Final
 
 import numpy as np
 from numpy.typing import NDArray
@@ -21,7 +21,7 @@ from model.results.json_types import BadStepJson, RefinementJson
 from model.results.trace import NamedState, named_state, show, summary
 from model.semantics import Fault, Instance, Semantics
 from model.semantics import State as Raw
-from specs._support.slices import Slice, SliceError
+from specs._support.slices import Slice
 from specs._support.slices.follows import check_follows
 from specs._support.slices.view import Projection, projection_of
 
@@ -110,15 +110,6 @@ class SliceReport:
         }
 
 
-def check_slice(slice_: Slice, *, max_states: int = MAX_STATES, **parameters: Any) -> SliceReport:
-    """Compare every step of the full spec with the slice.
-
-    Raise SliceError if part of the spec is neither mapped nor removed, ValueError for an unsupported scope, and
-    GraphTooLarge above ``max_states``.
-    """
-    return compare(slice_, *slice_.machines(parameters), max_states=max_states)
-
-
 def compare(
     slice_: Slice,
     full: Machine,
@@ -143,11 +134,6 @@ def compare(
     if report.is_slice:
         check_follows(slice_, full, small, deadline)
     return report
-
-
-def check_names(slice_: Slice, full: Machine, small: Machine) -> None:
-    """Raise SliceError unless each part of ``full`` is either mapped or removed."""
-    projection_of(slice_, full, small)
 
 
 class _Comparison:
@@ -272,6 +258,3 @@ class _Comparison:
     def _named(self, number: int) -> NamedState:
         raw = self._steps.raw(np.array([number], np.int64))[0]
         return named_state(self._full.machine, raw.tolist())
-
-
-__all__ = ["BadStep", "SliceError", "SliceReport", "check_follows", "check_names", "check_slice", "compare"]

@@ -25,8 +25,13 @@ from typing import Any
 from model.language import Machine
 from model.results.trace import Value
 from reference.cluster import Node, Resources
-from reference.schedulers import kubernetes as code
-from reference.schedulers.kubernetes import Outcome, Phase, Place, Pod, PodGroup, PodSpec, Record, Scheduler
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.api import DisruptionMode, Reason
+from reference.schedulers.kubernetes.events import Outcome, Record
+from reference.schedulers.kubernetes.groups import Phase, TrackedPod
+from reference.schedulers.kubernetes.options import Edition as CodeEdition
+from reference.schedulers.kubernetes.options import Options
+from reference.schedulers.kubernetes.queue import Place
 from specs._support.walking import Call, Divergence
 from specs.kubernetes.design import Condition, Misfit, Queue
 from specs.kubernetes.design import Node as SpecNode
@@ -44,9 +49,9 @@ _PLACES = {
     Place.POPPED: Queue.POPPED,
 }
 _CONDITIONS = {
-    code.Reason.SCHEDULED: Condition.SCHEDULED,
-    code.Reason.UNSCHEDULABLE: Condition.UNSCHEDULABLE,
-    code.Reason.SCHEDULER_ERROR: Condition.SCHEDULER_ERROR,
+    Reason.SCHEDULED: Condition.SCHEDULED,
+    Reason.UNSCHEDULABLE: Condition.UNSCHEDULABLE,
+    Reason.SCHEDULER_ERROR: Condition.SCHEDULER_ERROR,
 }
 INTERNAL = frozenset(
     ("pre_enqueue", "place_pod", "fail_pod", "decide_success", "decide_unschedulable", "post_filter", "preempt")
@@ -78,7 +83,7 @@ class Subject:
         self.groups = self.machine.sorts[SpecGroup].names
         self.nodes = self.machine.sorts[SpecNode].names
         self.edition = Edition(p["edition"])
-        options = code.Options(edition=code.Edition(self.edition.value), backoff_initial=0, backoff_max=0)
+        options = Options(edition=CodeEdition(self.edition.value), backoff_initial=0, backoff_max=0)
         self.scheduler = Scheduler(options)
         for name in self.nodes:
             self.scheduler.add_node(Node(name, self._resources(p["capacity"], p["memory"])))
@@ -216,7 +221,7 @@ class Subject:
         return [event, *(("pre_enqueue", (root,)) for root in record.activated)]
 
     def _group(self, g: str) -> PodGroup:
-        mode = code.DisruptionMode.ALL
+        mode = DisruptionMode.ALL
         return PodGroup(g, self.parameters["min_count"], self._priority(g), disruption_mode=mode)
 
     def _priority(self, g: str) -> int:
@@ -261,7 +266,7 @@ class Subject:
 
     # ---- observations
 
-    def _members(self, g: str) -> Mapping[str, code.TrackedPod]:
+    def _members(self, g: str) -> Mapping[str, TrackedPod]:
         return self.scheduler.registry.members.get(g, {})
 
     def _assumed(self, g: str, node: str) -> str:

@@ -15,22 +15,10 @@ from typing import Any, Final
 from model.language import Machine
 from model.results.trace import Value
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources
-from reference.schedulers.volcano import (
-    Configuration,
-    Edition,
-    EventName,
-    JobSpec,
-    PodGroupPhase,
-    Queue,
-    Record,
-    Scheduler,
-    Step,
-    StepKind,
-    Task,
-    TaskSpec,
-    TaskStatus,
-    tiers,
-)
+from reference.schedulers.volcano.api import JobSpec, PodGroupPhase, Queue, Task, TaskSpec, TaskStatus
+from reference.schedulers.volcano.options import Configuration, Edition, tiers
+from reference.schedulers.volcano.scheduler import EventName, Record, Scheduler
+from reference.schedulers.volcano.statement import Step, StepKind
 from specs._support.walking import Call, Divergence, Report
 from specs.predicate_cache.design import Annotation, Constraint, First, Host, Selection, Template, Workload, cluster
 from specs.predicate_cache.parameters import Edition as SpecEdition

@@ -18,16 +18,17 @@ from typing import Any, Final
 
 from model.language import Machine, Variation
 from model.results.trace import Value
-from reference.schedulers.ray import Autoscaler, AutoscalingConfig, NodeTypeConfig, ReconcileConfig, ResourceRequest
-from reference.schedulers.ray import Edition as Release
+from reference.schedulers.ray.autoscaler import Autoscaler
+from reference.schedulers.ray.edition import Edition as Release
 from reference.schedulers.ray.fake import FakeCloud, FakeGcs, FakeInstaller
+from reference.schedulers.ray.instance_manager.config import AutoscalingConfig, ReconcileConfig
 from reference.schedulers.ray.instance_manager.instance import InstanceUpdateEvent, ManagedInstance, ReconcileError
 from reference.schedulers.ray.instance_manager.life_cycle import OVER
 from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, ClusterState, RayNode, RayNodeStatus
 from reference.schedulers.ray.instance_manager.provider import CloudInstance, LaunchNodeError, TerminateNodeError
 from reference.schedulers.ray.instance_manager.subscribers import INSTALL_ATTEMPTS
 from reference.schedulers.ray.request import InstanceStatus as Ray
-from reference.schedulers.ray.request import NodeKind
+from reference.schedulers.ray.request import NodeKind, NodeTypeConfig, ResourceRequest
 from specs._support.walking import Call, Divergence
 from specs.ray.current import terminations_first
 from specs.ray.design import Instance, Loop, Node, Order

@@ -16,24 +16,12 @@ from typing import Any
 from model.language import Machine
 from model.results.trace import Value
 from reference.cluster import Node, Resources
-from reference.schedulers.volcano import (
-    Configuration,
-    Edition,
-    EventName,
-    Job,
-    JobSpec,
-    PodGroupPhase,
-    Queue,
-    Record,
-    Scheduler,
-    Step,
-    StepKind,
-    TaskSpec,
-    TaskStatus,
-    tiers,
-)
+from reference.schedulers.volcano.api import Job, JobSpec, PodGroupPhase, Queue, TaskSpec, TaskStatus
+from reference.schedulers.volcano.options import Configuration, Edition, tiers
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.proportion import Proportion
+from reference.schedulers.volcano.scheduler import EventName, Record, Scheduler
+from reference.schedulers.volcano.statement import Step, StepKind
 from specs._support.walking import Call, Report
 from specs.volcano import design as spec
 from specs.volcano.parameters import Edition as SpecEdition

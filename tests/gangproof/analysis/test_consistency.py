@@ -21,7 +21,7 @@ from gangproof.systems.ray.verdicts import verify_ray
 from reference.cluster import ReasonCode, RunningPod
 from reference.cluster.status import Lifetime, is_whole
 from reference.manifests import load
-from reference.schedulers import ray
+from reference.schedulers.ray import scheduler as ray
 from tests.gangproof.analysis.test_ray_exhaustive import World as RayWorld
 from tests.helpers.gangproof.kueue_runs import World
 from tests.helpers.gangproof.small_clusters import snapshot

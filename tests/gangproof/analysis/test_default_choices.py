@@ -5,13 +5,13 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.analysis.diagnosis import diagnose
 from gangproof.analysis.search import Search
 from gangproof.systems import default_policy, scheduler_of
 from reference.dynamics import Model, Transitions
 from reference.dynamics import model as model_module
 from tests.gangproof.analysis.test_consistency import SYSTEMS, drawn
 from tests.gangproof.analysis.test_verdicts import cluster, cpu, gang
+from tests.helpers.gangproof.shortcuts import diagnose
 from tests.helpers.samples import example_count
 
 

@@ -15,19 +15,19 @@ import pytest
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.ray.verdicts import verify_ray
-from reference.schedulers.ray import (
-    EXACT,
+from reference.schedulers.ray.arithmetic import EXACT
+from reference.schedulers.ray.node import Source
+from reference.schedulers.ray.request import (
+    Export,
     GangResourceRequest,
     Instance,
     NodeKind,
     NodeTypeConfig,
     ResourceRequest,
     SchedulingRequest,
-    Source,
     Strategy,
-    schedule,
 )
-from reference.schedulers.ray.request import Export
+from reference.schedulers.ray.scheduler import schedule
 
 ONE = 10_000
 SHAPES = [{"CPU": ONE}, {"CPU": 2 * ONE}, {"CPU": 4 * ONE}, {"GPU": ONE}, {"GPU": ONE, "CPU": ONE}, {"GPU": 2 * ONE}]

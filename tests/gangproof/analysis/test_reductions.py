@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.analysis.diagnosis import Outlook, diagnose
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.systems import default_policy
 from reference.cluster import InterPodConstraints, Queue, QueueTree, Settings
 from reference.cluster.neighbours import PodAffinityTerm
@@ -13,6 +13,7 @@ from reference.cluster.node import Operator, Requirement
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.cluster.status import Lifetime
 from tests.gangproof.analysis.test_verdicts import cluster, cpu, gang, with_pods
+from tests.helpers.gangproof.shortcuts import diagnose
 
 
 def answer(found, name):

@@ -14,10 +14,11 @@ import yaml
 import gangproof
 from gangproof.systems import scheduler_of
 from reference.dynamics import Model
-from reference.simulation import NodeChange, make, simulate
+from reference.simulation import make, simulate
 from reference.simulation.schedulers.dynamics import DynamicsScheduler
 from reference.simulation.templates import Templates, WorkloadKind
 from reference.simulation.traces.generate import GeneratorSettings, generate
+from reference.simulation.workload import NodeChange
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
 

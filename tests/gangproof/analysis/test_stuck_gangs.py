@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 
-from gangproof.analysis.diagnosis import Outlook, diagnose
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.inquiry import Attempt
 from gangproof.analysis.regions import before_timeouts
 from gangproof.analysis.search import Search
@@ -31,6 +31,7 @@ from reference.cluster import (
 from reference.cluster.status import Lifetime
 from reference.dynamics import Transitions
 from reference.manifests import load
+from tests.helpers.gangproof.shortcuts import diagnose
 from tests.helpers.gangproof.small_clusters import snapshot
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count

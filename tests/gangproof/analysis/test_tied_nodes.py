@@ -4,13 +4,13 @@ from random import Random
 
 import pytest
 
-from gangproof.analysis.diagnosis import diagnose
 from gangproof.systems import scheduler_of
 from reference.cluster.topology import TopologyConstraint
 from reference.dynamics import Action, Event, Model, Transitions
 from reference.framework.choices import every_outcome
 from reference.framework.ties import NodeChoices, Nodes
 from tests.gangproof.analysis.test_verdicts import cluster, gang, with_pods
+from tests.helpers.gangproof.shortcuts import diagnose
 
 pytestmark = pytest.mark.parametrize("system", ["kubernetes", "volcano"])
 

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from gangproof.analysis.diagnosis import Outlook, diagnose, prospects
+from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.systems import default_policy, scheduler_of
@@ -17,6 +17,7 @@ from reference.cluster.status import Lifetime, remainder
 from reference.dynamics import Action, Event, Gang, Model, State, Transitions
 from reference.manifests import load
 from tests.gangproof.analysis.test_verdicts import cluster, cpu, gang, with_pods
+from tests.helpers.gangproof.shortcuts import diagnose
 from tests.helpers.gangproof.small_clusters import FAMILIES, bound_pod, evicting_snapshot, snapshot
 from tests.helpers.paths import ROOT
 

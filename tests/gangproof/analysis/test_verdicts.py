@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from gangproof.analysis.diagnosis import Outlook, diagnose, prospects
+from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
@@ -36,6 +36,7 @@ from reference.cluster.settings.kubernetes import DisruptionGroup, DisruptionUni
 from reference.cluster.settings.volcano import PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime
 from reference.manifests import load
+from tests.helpers.gangproof.shortcuts import diagnose
 from tests.helpers.gangproof.small_clusters import TAINT, bound_pod
 from tests.helpers.paths import ROOT
 

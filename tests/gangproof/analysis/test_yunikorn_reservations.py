@@ -7,7 +7,6 @@ from random import Random
 
 import pytest
 
-from gangproof.analysis.diagnosis import diagnose
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import DefaultRuns
@@ -15,6 +14,7 @@ from gangproof.systems import scheduler_of
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
+from tests.helpers.gangproof.shortcuts import diagnose
 from tests.helpers.gangproof.small_clusters import snapshot, with_spare_node
 
 

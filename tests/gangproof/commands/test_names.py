@@ -12,11 +12,11 @@ import gangproof
 from gangproof.cli import run
 from model.language import SpecError
 from model.language.storage.digest import digest
-from specs._support.families import load_family
 from specs._support.loading import SpecLoadError, find_function, load_spec
 from specs._support.subjects import subject_of
 from specs.ray.design import design
 from specs.registry import SOURCE_DESIGNS
+from tests.helpers.specs.loading import load_family
 
 pytestmark = pytest.mark.extended
 

@@ -10,7 +10,7 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from solver_placement import OBJECTIVES
+from solver_placement.objectives.names import OBJECTIVES
 from tests.helpers.gangproof.command_line import answer
 
 Capture = pytest.CaptureFixture[str]

@@ -8,8 +8,8 @@ import pytest
 
 from gangproof.cli import run
 from reference.cluster.features import RULES
-from reference.schedulers import SUPPORTED_FEATURES
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 
 EXAMPLES = ROOT / "examples"
 

@@ -6,7 +6,7 @@ from gangproof.placements.wording.witness import free, members, reasons
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.node import Constraints, Operator, Requirement, Taint, TaintEffect, Toleration
 from reference.schedulers import schedule
-from solver_placement import compare
+from solver_placement.comparison.compare import compare
 
 
 def group(name: str, count: int, constraints: Constraints) -> TaskGroup:

@@ -8,7 +8,6 @@ import pytest
 
 from gangproof import compare, explain_pending, schedule, simulate_cluster, what_if
 from gangproof.analysis.verification import Question, verify
-from gangproof.review.fixes.search import find_fixes
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import (
     node,
@@ -21,6 +20,7 @@ from tests.helpers.gangproof.review_objects import (
     yunikorn_conf,
     yunikorn_pod,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 pytestmark = pytest.mark.extended
 

@@ -11,7 +11,6 @@ from gangproof import explain_pending, schedule, simulate_cluster, to_json
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question, verify
 from gangproof.review.build import review
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems import scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Model
@@ -19,6 +18,7 @@ from reference.manifests import load
 from reference.manifests.native.write import to_native
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues
 from tests.helpers.gangproof.review_objects import VOLCANO, node, obj, queue, resource_quota, written, yunikorn_conf
+from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.helpers.gangproof.workload_objects import CLASSES, job, service, spec
 
 STORED = {"creationTimestamp": "2026-01-31T12:00:00Z", "resourceVersion": "1", "uid": "u"}

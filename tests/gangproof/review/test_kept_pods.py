@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from gangproof import explain_pending
-from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof.review_objects import node, obj, pod, spec, written
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 STORED = {"creationTimestamp": "2026-01-31T12:00:00Z", "resourceVersion": "1", "uid": "u"}
 

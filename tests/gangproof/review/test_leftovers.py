@@ -4,11 +4,11 @@ import pytest
 
 import gangproof
 from gangproof.analysis.diagnosis import Outlook
-from gangproof.review.fixes.search import find_fixes
 from reference.cluster.reasons import CaveatCode
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, created_gang, owned_by_job, settings
 from tests.helpers.gangproof.review_objects import obj, written
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 START = "2026-01-01T00:00:00Z"
 SOON = "2026-01-01T00:05:00Z"

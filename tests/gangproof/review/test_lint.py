@@ -13,8 +13,9 @@ from gangproof.cli import run
 from gangproof.review.lint.rules import SOURCES, Rule, _Linter
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_to
-from reference.schedulers import SUPPORTED_FEATURES, schedule
+from reference.schedulers import schedule
 from tests.helpers.gangproof.command_line import EXAMPLE, answer
+from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 
 Json = dict[str, Any]

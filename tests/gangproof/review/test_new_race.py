@@ -4,11 +4,11 @@ import pytest
 
 import gangproof
 from gangproof.analysis.verification import Question, Verdict, verify
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.volcano.dynamics import VolcanoScheduler
 from reference.dynamics import Action, Event
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import node, queue, volcano_conf, volcano_group, written
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 
 def add_race(monkeypatch):

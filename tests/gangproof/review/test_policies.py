@@ -8,7 +8,6 @@ import pytest
 from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification import verify
 from gangproof.review.fixes.report import describe
-from gangproof.review.fixes.search import find_fixes
 from gangproof.review.snapshots import Snapshot
 from gangproof.review.snapshots.redact import redact
 from gangproof.systems import default_policy
@@ -18,6 +17,7 @@ from tests.helpers.gangproof.generated_clusters import SYSTEMS, created_gang, ga
 from tests.helpers.gangproof.policy_objects import policy
 from tests.helpers.gangproof.review_objects import written
 from tests.helpers.gangproof.sample_clusters import read
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 EVERYTHING = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["*/*"]}
 NEW_PODS = EVERYTHING | {"operations": ["CREATE"], "resources": ["pods"]}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from gangproof.analysis.diagnosis import Outlook, diagnose
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question, Verdict, verify
 from reference.manifests import load
 from tests.helpers.gangproof.lost_pod_objects import STORED, kueue_queues
@@ -18,6 +18,7 @@ from tests.helpers.gangproof.review_objects import (
     yunikorn_conf,
     yunikorn_pod,
 )
+from tests.helpers.gangproof.shortcuts import diagnose
 
 pytestmark = pytest.mark.extended
 

@@ -24,7 +24,7 @@ from reference.cluster.features import Feature
 from reference.cluster.settings import Settings
 from reference.cluster.settings.kueue import FairStrategy, KueueSettings, PreemptionPolicy, QueueSpec
 from reference.manifests import System
-from reference.schedulers import kueue
+from reference.schedulers.kueue import policy as kueue
 from reference.validate import validate
 from tests.helpers.gangproof.answers import review_json, review_text
 from tests.helpers.gangproof.command_line import validator
@@ -129,13 +129,13 @@ def cohort(*workloads: Application, kept: int = 0, cores: int = 99) -> Cluster:
     ],
 )
 def test_kueue_admits(cluster: Cluster, pods: dict[str, int]) -> None:
-    assert {a.application: a.count for a in kueue.place(cluster).assignments} == pods
+    assert {a.application: a.count for a in kueue.schedule(cluster).placement.assignments} == pods
 
 
 @pytest.mark.extended
 @given(rich_clusters(kueue.SUPPORTED_FEATURES))
 def test_kueue_placements_are_valid(cluster: Cluster) -> None:
-    assert validate(cluster, kueue.place(cluster)) == []
+    assert validate(cluster, kueue.schedule(cluster).placement) == []
 
 
 @pytest.mark.parametrize("fair_sharing", [(), (FairStrategy.FINAL_SHARE,)])

@@ -15,7 +15,6 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.review.build import review, with_fixes
 from gangproof.review.difference import changes
-from gangproof.review.fixes.search import find_fixes
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import (
     node,
@@ -32,6 +31,7 @@ from tests.helpers.gangproof.review_objects import (
     yunikorn_conf,
     yunikorn_pod,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.helpers.paths import ROOT
 
 VOLCANO, YUNIKORN = [node(4), queue("a")], [node(4), yunikorn_conf(a=9, b=9)]

@@ -3,8 +3,8 @@
 import pytest
 
 import gangproof
-from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof.review_objects import node, obj, spec, written
+from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.reference.manifests.test_places_of_settings import (
     IN_KUEUE,
     KAI,

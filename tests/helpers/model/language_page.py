@@ -9,9 +9,13 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 import model.language as language
-from model.language import Machine, Sort
-from model.language import data as data_words
-from model.language.data import BoundedSet, Channel, ElementScalar, Record, Timer
+from model.language import Delivery, Machine, Order, Sort
+from model.language.data.channels import Channel
+from model.language.data.elements import ElementScalar
+from model.language.data.queues import ElementQueue
+from model.language.data.records import Record
+from model.language.data.sets import BoundedSet
+from model.language.data.timers import Timer
 from tests.helpers.paths import ROOT
 
 PAGE: Final = ROOT / "docs" / "reference" / "language.md"
@@ -132,7 +136,7 @@ CHAPTERS: Final = (
         "Queue methods",
         "Several changes in one action apply in the order of the code.",
         ("append", "remove", "contains", "position", "head", "length", "is_empty"),
-        data_words.ElementQueue,
+        ElementQueue,
         "pending.",
     ),
     Chapter("Record methods", "", ("assign",), Record, "pod."),
@@ -158,7 +162,7 @@ def page() -> str:
             text += [f"### `{chapter.shown}{word}{_signature(getattr(chapter.of, word))}`", ""]
             text += [_described(getattr(chapter.of, word)), ""]
     text += ["## Enums", "", "| name | values | |", "|---|---|---|"]
-    for kind in (data_words.Order, data_words.Delivery):
+    for kind in (Order, Delivery):
         values = ", ".join(f"`{kind.__name__}.{member.name}`" for member in kind)
         text.append(f"| `{kind.__name__}` | {values} | {_first_line(kind)} |")
     return "\n".join([*text, "", MARK]) + PAGE.read_text(encoding="utf-8").partition(MARK)[2]

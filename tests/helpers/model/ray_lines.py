@@ -6,8 +6,8 @@ import random
 from datetime import datetime, timedelta
 
 from model.language import Machine
-from reference.schedulers.ray import AutoscalingConfig
 from reference.schedulers.ray.autoscaler import Loop
+from reference.schedulers.ray.instance_manager.config import AutoscalingConfig
 from reference.schedulers.ray.request import NodeKind
 from tests.helpers.specs.ray_follower import Follower, NoRowLeft
 

@@ -25,23 +25,20 @@ from reference.cluster import (
     TaskGroup,
     Toleration,
 )
-from reference.schedulers.kubernetes import (
+from reference.cluster.neighbours import PodAffinityTerm
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.api import (
     CompositePodGroup,
     DisruptionMode,
-    Options,
-    Phase,
-    Pod,
     PodAffinity,
-    PodAffinityTerm,
-    PodGroup,
-    PodSpec,
     PreferredSchedulingTerm,
-    Record,
-    Scheduler,
     TopologySpreadConstraint,
     WeightedPodAffinityTerm,
     WhenUnsatisfiable,
 )
+from reference.schedulers.kubernetes.events import Record
+from reference.schedulers.kubernetes.groups import Phase
+from reference.schedulers.kubernetes.options import Options
 from reference.validate import validate
 
 APP = (Requirement("app", Operator.IN, ("a",)),)

@@ -7,7 +7,12 @@ from collections import Counter
 from typing import Any
 
 from reference.parsing.document import Field, json_field
-from reference.schedulers.ray import DOUBLES, Arithmetic, Edition, SchedulingRequest, read_problem, reply_json, schedule
+from reference.schedulers.ray.arithmetic import DOUBLES, Arithmetic
+from reference.schedulers.ray.edition import Edition
+from reference.schedulers.ray.read import read_problem
+from reference.schedulers.ray.reply import reply_json
+from reference.schedulers.ray.request import SchedulingRequest
+from reference.schedulers.ray.scheduler import schedule
 from tests.helpers.paths import ROOT
 
 Json = dict[str, Any]

@@ -9,20 +9,11 @@ from typing import Any
 from hypothesis import strategies as st
 
 from reference.cluster import Application, Cluster, Constraints, Node, Queue, QueueTree, Resources, TaskGroup
-from reference.simulation import (
-    AutoscalerSettings,
-    Job,
-    NodeChange,
-    NodeTypeSettings,
-    PodFailure,
-    Run,
-    Settings,
-    Workload,
-    make,
-    simulate,
-)
+from reference.simulation import Job, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
+from reference.simulation.settings import AutoscalerSettings, NodeTypeSettings
+from reference.simulation.workload import NodeChange, PodFailure
 from tests.helpers.reference.strategies import clusters
 
 POLICIES = ("yunikorn", "yunikorn-current", "volcano", "kubernetes", "first-fit", "best-fit", "dot-product")

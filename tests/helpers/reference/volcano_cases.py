@@ -23,20 +23,17 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster import Queue as ClusterQueue
-from reference.schedulers.volcano import (
-    Configuration,
-    Edition,
+from reference.schedulers.volcano.api import (
     HyperNode,
     JobSpec,
     NetworkTopology,
     Queue,
-    Record,
-    Scheduler,
     TaskSpec,
     TaskStatus,
     TopologyMode,
 )
-from reference.schedulers.volcano.options import one_tier
+from reference.schedulers.volcano.options import Configuration, Edition, one_tier
+from reference.schedulers.volcano.scheduler import Record, Scheduler
 
 ACTIONS = (
     ("enqueue", "allocate", "backfill"),

@@ -11,9 +11,9 @@ from gangproof.runtime.owners import CHECKSUMS, checksum
 from model.explain.query import read_query
 from model.explore import explore
 from model.export.graph import merged_graphs
-from specs._support.loading import load_sliced
 from specs._support.slices.check import compare
 from tests.helpers.paths import ROOT
+from tests.helpers.specs.loading import load_sliced
 from tests.helpers.specs.tables import answer, load
 
 DIAGRAMS = {

@@ -6,10 +6,11 @@ from collections.abc import Callable
 
 import pytest
 
-from reference.schedulers.kubernetes import Edition as CodeEdition
-from reference.schedulers.kubernetes import Options, Scheduler, algorithm, scheduler
+from reference.schedulers.kubernetes import Scheduler, algorithm, scheduler
 from reference.schedulers.kubernetes.algorithm import Algorithm, Code
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
+from reference.schedulers.kubernetes.options import Edition as CodeEdition
+from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.queue import SchedulingQueue
 from reference.schedulers.kubernetes.snapshot import Snapshot
 from reference.schedulers.kubernetes.victims import Candidates

@@ -31,9 +31,10 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster.features import RULES, Feature, features, reduce_to
-from reference.schedulers import POLICIES, SUPPORTED_FEATURES, schedule
+from reference.schedulers import POLICIES, schedule
 from reference.validate import validate
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
 from tests.helpers.samples import example_count

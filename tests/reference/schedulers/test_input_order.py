@@ -9,7 +9,9 @@ from hypothesis import example, given, settings
 
 from reference.cluster import Cluster, Queue, QueueTree
 from reference.cluster.features import reduce_to
-from reference.schedulers import POLICIES, SUPPORTED_FEATURES, kueue, schedule
+from reference.schedulers import POLICIES, schedule
+from reference.schedulers.kueue import policy as kueue
+from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.simulation_runs import crowded
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree
@@ -40,4 +42,4 @@ def test_the_order_of_the_input_decides_nothing(drawn: Cluster) -> None:
         question, _ = reduce_to(drawn, SUPPORTED_FEATURES[policy], policy)
         assert schedule(backwards(question), policy) == schedule(question, policy), policy
     question, _ = reduce_to(drawn, kueue.SUPPORTED_FEATURES, "kueue")
-    assert kueue.place(backwards(question)) == kueue.place(question)
+    assert kueue.schedule(backwards(question)).placement == kueue.schedule(question).placement

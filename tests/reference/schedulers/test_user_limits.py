@@ -9,8 +9,9 @@ import pytest
 from hypothesis import given, settings
 
 from reference.cluster import Assignment, Cluster, Limit, Placement, Queue, QueueTree, RunningPod, User
-from reference.schedulers import SUPPORTED_FEATURES, schedule
+from reference.schedulers import schedule
 from reference.validate import Rule, validate
+from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, units
 from tests.helpers.samples import example_count

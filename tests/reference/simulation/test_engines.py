@@ -9,10 +9,11 @@ from hypothesis import given, settings
 
 from reference.cluster import Application, Cluster, RunningPod
 from reference.schedulers import schedule
-from reference.simulation import POLICIES, Job, NodeChange, PodFailure, Run, Settings, Workload, make, simulate
+from reference.simulation import Job, Run, Settings, Workload, make, simulate
+from reference.simulation.workload import NodeChange, PodFailure
 from reference.validate import validate
 from tests.helpers.reference.simulation_log import instants, parse
-from tests.helpers.reference.simulation_runs import Case, cases, crowded
+from tests.helpers.reference.simulation_runs import POLICIES, Case, cases, crowded
 from tests.helpers.reference.strategies import clusters
 from tests.helpers.reference.tiny_clusters import cluster as tiny
 from tests.helpers.reference.tiny_clusters import gang, leaf, tree, units

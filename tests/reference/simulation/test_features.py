@@ -12,10 +12,12 @@ import pytest
 from reference.cluster import Application, Cluster, Limit, Node, TaskGroup, TopologyConstraint, User
 from reference.cluster.features import Feature, reduce_to
 from reference.errors import InputError
-from reference.simulation import Job, NodeChange, Run, Settings, Workload
+from reference.framework import get_policy
+from reference.simulation import Job, Run, Settings, Workload
 from reference.simulation.jobs import TrackedJob
-from reference.simulation.schedulers import SUPPORTED_FEATURES
+from reference.simulation.schedulers import simulated_features
 from reference.simulation.traces import read_trace
+from reference.simulation.workload import NodeChange
 from reference.validate import validate
 from tests.helpers.paths import ROOT
 from tests.helpers.reference.simulation_log import instants, parse
@@ -24,6 +26,10 @@ from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, uni
 from tests.helpers.samples import example_count
 from tests.reference.simulation.test_engines import BOTH, QUEUE, job, run, started
 from tests.reference.simulation.test_runs import compare, placed
+
+SUPPORTED_FEATURES = {
+    name: simulated_features(get_policy(name)) for name in ("yunikorn-current", "volcano", "kubernetes")
+}
 
 
 def elastic(name: str, least: int, size: int, *keys: str) -> Application:

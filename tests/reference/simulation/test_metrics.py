@@ -12,18 +12,8 @@ from hypothesis import strategies as st
 from reference.cluster import Application, Cluster, Constraints, Node, Resources, TaskGroup
 from reference.cluster.resources import dominant_share, jain
 from reference.errors import InputError
-from reference.framework.fragmentation import Devices, Fragmentation, node_fragmentation, pod_classes, unusable
-from reference.simulation import (
-    AutoscalerSettings,
-    Job,
-    NodeChange,
-    NodeTypeSettings,
-    PodFailure,
-    Settings,
-    Workload,
-    make,
-    simulate,
-)
+from reference.framework.fragmentation import Devices, Fragmentation, pod_classes, unusable
+from reference.simulation import Job, Settings, Workload, make, simulate
 from reference.simulation.chance import exponential_ms, stream
 from reference.simulation.clock import Event, EventQueue, Rank
 from reference.simulation.faults import Faults
@@ -31,6 +21,9 @@ from reference.simulation.jobs import Pod, TrackedJob
 from reference.simulation.metrics import Times, nearest_rank
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.scheduler import Bound, Change, Released, SchedulerError
+from reference.simulation.settings import AutoscalerSettings, NodeTypeSettings
+from reference.simulation.workload import NodeChange, PodFailure
+from tests.helpers.reference.fragmentation import node_fragmentation
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree
 from tests.helpers.samples import example_count
 

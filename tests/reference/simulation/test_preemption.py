@@ -19,9 +19,10 @@ from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Reso
 from reference.cluster import Settings as ClusterSettings
 from reference.cluster.settings import kueue
 from reference.errors import InputError
-from reference.simulation import Job, NodeChange, Settings, Workload, make, simulate
+from reference.simulation import Job, Settings, Workload, make, simulate
 from reference.simulation.job_table import job_rows
 from reference.simulation.settings_file import read_settings
+from reference.simulation.workload import NodeChange
 
 QUEUES = QueueTree(Queue("root", children=(Queue("root.default"),), is_parent=True))
 CLUSTER = Cluster(tuple(Node(name, Resources(gpu=2000)) for name in "mn"), QUEUES, ())

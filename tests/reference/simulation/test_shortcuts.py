@@ -11,8 +11,9 @@ import pytest
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, SortPolicy, TaskGroup
 from reference.cluster import Settings as SystemSettings
 from reference.cluster.settings.volcano import STOCK_TIERS, VolcanoSettings
-from reference.simulation import Job, NodeChange, Settings, Workload, make, simulate
+from reference.simulation import Job, Settings, Workload, make, simulate
 from reference.simulation.log import lines
+from reference.simulation.workload import NodeChange
 from tests.helpers.samples import example_count
 
 pytestmark = pytest.mark.slow

@@ -13,9 +13,10 @@ from reference.cluster import Settings as ClusterSettings
 from reference.cluster.features import Feature
 from reference.cluster.settings.kueue import FlavorQuota, KueueSettings, QueueSpec, ResourceFlavor, ResourceGroup
 from reference.framework import get_policy, policy_names
-from reference.simulation import Job, NodeChange, PodFailure, Settings, Workload, make, simulate
+from reference.simulation import Job, Settings, Workload, make, simulate
 from reference.simulation.schedulers.baselines import BASELINES
 from reference.simulation.schedulers.dynamics import DynamicsScheduler, without_work
+from reference.simulation.workload import NodeChange, PodFailure
 from tests.helpers.reference.simulation_validator import violations
 
 QUEUES = QueueTree(Queue("root", children=(Queue("root.a"), Queue("root.b", Resources(gpu=3000))), is_parent=True))

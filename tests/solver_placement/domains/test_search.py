@@ -28,11 +28,11 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.validate import validate
-from solver_placement import METHODS, solve
+from solver_placement import solve
 from solver_placement.domains.rules import separate
 from solver_placement.domains.search import search_domains
 from solver_placement.effort import Effort
-from solver_placement.solve import SUPPORTED_FEATURES
+from solver_placement.solve import METHODS, SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.samples import example_count
 

@@ -11,12 +11,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.cluster.features import reduce_to
-from reference.schedulers import SUPPORTED_FEATURES
-from solver_placement import METHODS, OBJECTIVES, compare, explain
+from solver_placement import explain
+from solver_placement.comparison.compare import compare
 from solver_placement.explain.constraints import constraints
 from solver_placement.explain.edits import all_of
 from solver_placement.formulations import layouts
-from tests.helpers.reference.all_policies import ALL_POLICIES
+from solver_placement.objectives.names import OBJECTIVES
+from solver_placement.solve import METHODS
+from tests.helpers.reference.all_policies import ALL_POLICIES, SUPPORTED_FEATURES
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.every_placement import check_methods, good_placements, tiny
 

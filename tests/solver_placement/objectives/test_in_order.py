@@ -15,8 +15,9 @@ from hypothesis import strategies as st
 from reference.cluster import Application, Cluster, Node, NodeType, Placement, Queue, QueueTree, Resources, TaskGroup
 from reference.errors import InputError
 from reference.validate import validate
-from solver_placement import OBJECTIVES, Status, Watch, solve
+from solver_placement import Status, Watch, solve
 from solver_placement.effort import Effort
+from solver_placement.objectives.names import OBJECTIVES
 from tests.helpers.samples import example_count
 from tests.solver_placement.test_whole_question import placements
 

@@ -24,7 +24,8 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.errors import InputError
-from reference.simulation import Job, NodeChange, PodFailure, Settings, Workload, make, simulate
+from reference.simulation import Job, Settings, Workload, make, simulate
+from reference.simulation.workload import NodeChange, PodFailure
 from solver_placement.over_time import PlannedScheduler, Schedule, Start, best_schedule, solve, violations
 from solver_placement.over_time.bounds import busy_time_bound
 from solver_placement.over_time.problem import build

@@ -13,13 +13,14 @@ import pytest
 
 from solver_placement import solve
 from solver_placement.small_scope.play import POD_GROUPS, cluster_of, pod_groups
-from solver_placement.small_scope.report import RESULTS, page, words
+from solver_placement.small_scope.report import RESULTS, page
 from solver_placement.small_scope.scopes import NESTED, ONE, RACKS, SCOPES, SWAP, ZONES, machines
 from solver_placement.small_scope.table import count, outcome
 from solver_placement.small_scope.truth import fits, most_gangs
 from solver_placement.small_scope.world import Gang, Group, Machine, Member, World
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import IS_FULL
+from tests.helpers.solver_placement.worlds import words, world_of_json
 
 ROWS: list[dict[str, Any]] = json.loads(RESULTS.read_text(encoding="utf-8"))
 PLAIN = [name for name, scope in SCOPES.items() if "yunikorn" in scope.plays]
@@ -42,7 +43,7 @@ def witnesses() -> Iterator[tuple[str, str, str, World]]:
             for kind in ("sometimes", "never"):
                 assert (f"witness_{kind}" in counts) == (counts[kind] > 0)
                 if f"witness_{kind}" in counts:
-                    yield each["name"], policy, kind, World.of_json(counts[f"witness_{kind}"])
+                    yield each["name"], policy, kind, world_of_json(counts[f"witness_{kind}"])
 
 
 def test_the_data_are_of_these_scopes_and_the_page_is_of_the_data() -> None:
@@ -118,7 +119,7 @@ def test_no_policy_places_more_than_the_exhaustive_search(name: str) -> None:
     for world in worlds[:: len(worlds) // 12]:
         most = most_gangs(world)
         for arranged in itertools.islice(world.arrangements(), 3):
-            assert World.of_json(json.loads(json.dumps(arranged.to_json()))) == arranged
+            assert world_of_json(json.loads(json.dumps(arranged.to_json()))) == arranged
             assert arranged.size == world.size
             for policy, play in SCOPES[name].plays.items():
                 assert play(arranged) <= most, (policy, words(arranged))
@@ -189,7 +190,7 @@ def test_only_plain_gangs_convert_to_a_cluster() -> None:
 
 
 def iter_strategies() -> Iterator[Any]:
-    from reference.schedulers.kubernetes import ScoringStrategy
+    from reference.cluster.settings.kubernetes import ScoringStrategy
 
     assert len(POD_GROUPS) == len(ScoringStrategy)
     return iter(ScoringStrategy)

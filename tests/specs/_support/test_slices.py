@@ -21,8 +21,8 @@ from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove import prove
 from model.results.verdict import Outcome
 from model.results.wording import typed
-from specs._support.loading import SpecLoadError, load_sliced, load_spec
-from specs._support.slices.check import SliceError, check_follows, check_names, check_slice, compare
+from specs._support.loading import SpecLoadError, load_spec
+from specs._support.slices.check import SliceError, check_follows, compare
 from specs.kubernetes import kubernetes
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, SLICED, mutants, slice_of
@@ -31,6 +31,7 @@ from specs.yunikorn import Queues, yunikorn
 from tests.helpers.model.mutated import mutated
 from tests.helpers.specs.derived import REFINEMENT
 from tests.helpers.specs.edition_pages import CITED
+from tests.helpers.specs.loading import check_names, check_slice, load_sliced
 from tests.helpers.specs.tables import assert_same_counts, vacuous
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.

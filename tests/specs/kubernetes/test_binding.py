@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from gangproof.designs.drivers.reference.kubernetes import KubernetesDriver
-from reference.schedulers.kubernetes import Place
+from reference.schedulers.kubernetes.queue import Place
 from specs.kubernetes import Cycle, Edition
 from specs.kubernetes.conformance.binding import Subject
 from tests.helpers.samples import example_count

@@ -6,7 +6,8 @@ import pytest
 
 import gangproof
 from reference.cluster import Node, Resources
-from reference.schedulers.kubernetes import Options, Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.options import Options
 
 SMALL = {"groups": 1, "nodes": 2, "capacity": 4, "misfits": 0, "failures": 0}
 STRATEGIES = {"least_allocated": "LeastAllocated", "most_allocated": "MostAllocated"}

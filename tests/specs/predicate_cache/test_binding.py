@@ -9,8 +9,8 @@ import pytest
 
 from gangproof.designs.drivers.reference.volcano import PredicateCacheDriver
 from model.language import Machine
-from reference.schedulers.volcano import TaskStatus
 from reference.schedulers.volcano.actions.allocate import ErrorCache
+from reference.schedulers.volcano.api import TaskStatus
 from specs._support.loading import build_spec
 from specs.predicate_cache import Annotation, Constraint, Edition, First, Workload
 from specs.predicate_cache.conformance.binding import Subject, subject_for

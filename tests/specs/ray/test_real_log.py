@@ -13,8 +13,8 @@ import pytest
 
 from model.conform import Ending, conform
 from model.language import Machine
-from reference.schedulers.ray import AutoscalingConfig
 from reference.schedulers.ray.autoscaler import Loop
+from reference.schedulers.ray.instance_manager.config import AutoscalingConfig
 from specs._support.loading import build_spec
 from specs.ray import Edition
 from specs.ray.conformance.binding import release_of, scope_of

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from gangproof.designs.drivers.reference.volcano import VolcanoDriver
-from reference.schedulers.volcano import TaskStatus
+from reference.schedulers.volcano.api import TaskStatus
 from specs._support.walking import Divergence
 from tests.helpers.samples import example_count
 from tests.helpers.specs.driving import covered, fuzz

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from reference.schedulers.volcano import Session
+from reference.schedulers.volcano.session import Session
 from specs._support.walking import Divergence
 from specs.volcano.conformance.binding import subject_for
 from specs.volcano.mutants import MUTANTS

@@ -8,7 +8,8 @@ from typing import Any
 from gangproof.designs.drivers.reference.calls import Report, disabled
 from gangproof.designs.drivers.reference.volcano_events import Environment
 from model.language import Machine
-from reference.schedulers.volcano import Scheduler, TaskStatus
+from reference.schedulers.volcano.api import TaskStatus
+from reference.schedulers.volcano.scheduler import Scheduler
 from specs.predicate_cache.conformance import binding as cache
 from specs.volcano.conformance import binding as shares
 

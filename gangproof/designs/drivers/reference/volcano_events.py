@@ -6,8 +6,9 @@ import functools
 from collections.abc import Callable
 
 from model.language import Machine
-from reference.schedulers.volcano import Edition as ReferenceEdition
-from reference.schedulers.volcano import Record, Scheduler, TaskSpec, TaskStatus
+from reference.schedulers.volcano.api import TaskSpec, TaskStatus
+from reference.schedulers.volcano.options import Edition as ReferenceEdition
+from reference.schedulers.volcano.scheduler import Record, Scheduler
 from specs._support.walking import Call
 from specs.volcano import design as spec
 from specs.volcano.conformance.binding import Place, Subject, job_name, subject_for

@@ -36,11 +36,6 @@ def by_queue(session: Session) -> dict[str, list[Job]]:
     return found
 
 
-def evictable(session: Session, among: Callable[[Job], bool]) -> dict[str, list[Task]]:
-    """Return, by node, the running and preemptable tasks of the jobs that ``among`` accepts."""
-    return by_node(running_tasks(filter(among, session.jobs.values())))
-
-
 def running_tasks(jobs: Iterable[Job]) -> list[Task]:
     """Return the running and preemptable tasks of these jobs."""
     running = TaskStatus.RUNNING

@@ -17,23 +17,22 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from reference.cluster import GangStyle, Node, Resources, SortPolicy
+from reference.cluster import GangStyle, Limit, Node, Resources, SortPolicy
 from reference.errors import InputError
 from reference.parsing.document import Field, only_keys, value_field
-from reference.schedulers.yunikorn.current import (
+from reference.schedulers.yunikorn.current import cycle as core_cycle
+from reference.schedulers.yunikorn.current.invariants import broken_invariants
+from reference.schedulers.yunikorn.current.messages import (
     AddApplication,
     Allocation,
     AllocationRelease,
     AllocationResponse,
-    Limit,
-    Partition,
-    PartitionOptions,
-    QueueConfig,
-    Result,
     TerminationType,
 )
-from reference.schedulers.yunikorn.current import cycle as core_cycle
-from reference.schedulers.yunikorn.current.invariants import broken_invariants
+from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
+from reference.schedulers.yunikorn.current.queue import QueueConfig
+from reference.schedulers.yunikorn.current.result import Result
 from reference.schedulers.yunikorn.scenario.expect import Found, expectations, plain, resources
 from reference.schedulers.yunikorn.scenario.shim import ShimSteps
 

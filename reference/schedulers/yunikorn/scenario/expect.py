@@ -16,7 +16,8 @@ from collections.abc import Callable, Mapping
 
 from reference.cluster import NOTHING, Resources
 from reference.parsing.document import Field, only_keys
-from reference.schedulers.yunikorn.current import Application, Partition, PlaceholderData
+from reference.schedulers.yunikorn.current.application import Application, PlaceholderData
+from reference.schedulers.yunikorn.current.partition import Partition
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.users import Tracker
 

@@ -16,9 +16,11 @@ from collections.abc import Callable, Mapping
 
 from reference.cluster import GangStyle, Resources, TaskGroup
 from reference.parsing.document import Field, only_keys
-from reference.schedulers.yunikorn.current import Partition
-from reference.schedulers.yunikorn.current.shim import Shim, ShimApplication, Task, TaskState
+from reference.schedulers.yunikorn.current.partition import Partition
 from reference.schedulers.yunikorn.current.shim.restart import restart
+from reference.schedulers.yunikorn.current.shim.shim import Shim
+from reference.schedulers.yunikorn.current.shim.states import TaskState
+from reference.schedulers.yunikorn.current.shim.task import ShimApplication, Task
 from reference.schedulers.yunikorn.scenario.expect import Found, Reader, each_of, resources
 
 _MAX_NUMBER = 2**53

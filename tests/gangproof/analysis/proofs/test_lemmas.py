@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.analysis.diagnosis import Outlook, diagnose
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.symmetry import node_classes
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
@@ -16,6 +16,7 @@ from tests.gangproof.analysis.test_verdicts import cluster, gang, verdicts, with
 from tests.helpers.gangproof.exhaustive_runs import TooLargeError
 from tests.helpers.gangproof.false_answers import checked, search_of
 from tests.helpers.gangproof.provers import model_of, prover_of
+from tests.helpers.gangproof.shortcuts import diagnose
 
 
 def counts(default, full):

@@ -4,7 +4,6 @@ import pytest
 
 from gangproof.review.fixes.report import describe
 from gangproof.review.fixes.results import PendingPods
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.remedies.setting import Risk
 from tests.gangproof.review.fixes.test_fixes import EXAMPLES
 from tests.gangproof.review.fixes.test_rollout import PLAIN
@@ -27,6 +26,7 @@ from tests.helpers.gangproof.fix_objects import (
     yunikorn_conf,
     yunikorn_job,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 IN_GROUP = {"annotations": {"scheduling.k8s.io/group-name": "old"}}
 

@@ -8,7 +8,6 @@ import pytest
 import gangproof
 from gangproof.analysis.editing.steps import Phase
 from gangproof.review.fixes.report import write_fixes
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.remedies.setting import Risk
 from tests.helpers.gangproof.fix_objects import (
     KUEUE,
@@ -29,6 +28,7 @@ from tests.helpers.gangproof.fix_objects import (
     yunikorn_conf,
     yunikorn_job,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 TAINT = {"key": "pool", "value": "gpu", "effect": "NoSchedule"}
 IN_GROUP = {"annotations": {"scheduling.k8s.io/group-name": "g"}}

@@ -2,7 +2,6 @@
 
 import pytest
 
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.remedies.setting import Risk
 from tests.helpers.gangproof.fix_objects import (
     VOLCANO,
@@ -18,6 +17,7 @@ from tests.helpers.gangproof.fix_objects import (
     volcano_job,
     volcano_queue,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 pytestmark = pytest.mark.extended
 

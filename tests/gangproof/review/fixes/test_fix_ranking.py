@@ -6,9 +6,9 @@ from types import SimpleNamespace
 from gangproof.analysis.verification import Verdict
 from gangproof.review.fixes.ranking import rank
 from gangproof.review.fixes.results import Fix
-from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof.fix_objects import kueue_queues, node, saved, stored
 from tests.helpers.gangproof.public_reports import admitted
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 
 def test_lasting_comes_before_unknown_and_unknown_before_returning():

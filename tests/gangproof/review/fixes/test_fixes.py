@@ -11,9 +11,9 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import run
 from gangproof.review.fixes.forecast import Forecast
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.remedies.setting import Risk
 from tests.helpers.gangproof.fix_objects import node, obj, pod
+from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.helpers.gangproof.step_clock import step_clock
 from tests.helpers.paths import ROOT
 

@@ -4,12 +4,12 @@ import json
 
 import pytest
 
-from gangproof.analysis.diagnosis import diagnose
 from gangproof.analysis.search import Search
 from gangproof.systems import default_policy, scheduler_of
 from reference.dynamics import Model, Transitions
 from reference.manifests import load
 from tests.helpers.gangproof.fix_objects import YK, job, kueue_queues, node, obj, pods_of, saved, stored, yunikorn_conf
+from tests.helpers.gangproof.shortcuts import diagnose
 
 FIRST, SECOND = {"nodeSelector": {"os": "linux"}}, {"nodeSelector": {"pool": "second"}}
 URGENT = obj("scheduling.k8s.io/v1", "PriorityClass", "urgent", value=100)

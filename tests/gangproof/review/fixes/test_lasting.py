@@ -9,7 +9,6 @@ from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.review.build import review
 from gangproof.review.difference import changes
-from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof.fix_objects import (
     kueue_conf,
     kueue_job,
@@ -25,6 +24,7 @@ from tests.helpers.gangproof.fix_objects import (
     yunikorn_conf,
     yunikorn_job,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.helpers.paths import ROOT
 
 

@@ -8,10 +8,10 @@ from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.editing.edits import assign
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.verification import Question, Verdict, verify
-from gangproof.review.fixes.search import find_fixes
 from gangproof.review.whatif.api import what_if
 from reference.manifests import load
 from tests.helpers.gangproof.fix_objects import VOLCANO, job, kueue_job, kueue_queues, node, obj, pods_of, saved, stored
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 K8S = "scheduling.k8s.io/v1beta1"
 

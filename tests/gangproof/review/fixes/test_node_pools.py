@@ -7,7 +7,6 @@ import pytest
 
 import gangproof
 from gangproof.analysis.verification import Question, Verdict, verify
-from gangproof.review.fixes.search import find_fixes
 from gangproof.review.snapshots.anonymize import anonymize
 from gangproof.review.snapshots.redact import redact
 from reference.cluster import Constraints, Operator, Requirement
@@ -29,6 +28,7 @@ from tests.helpers.gangproof.fix_objects import (
     yunikorn_conf,
     yunikorn_job,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 pytestmark = pytest.mark.extended
 

@@ -10,7 +10,6 @@ from hypothesis import strategies as st
 
 import gangproof
 from gangproof.review.build import review
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.kubernetes.terminating import replaces_pods_at_once
 from reference.cluster import ReasonCode
 from reference.manifests import load
@@ -32,6 +31,7 @@ from tests.helpers.gangproof.fix_objects import (
     volcano_queue,
 )
 from tests.helpers.gangproof.public_reports import rolling_update
+from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.helpers.samples import example_count
 
 pytestmark = pytest.mark.extended

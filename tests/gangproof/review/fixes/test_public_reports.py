@@ -9,7 +9,6 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.review.fixes.forecast import Forecast
 from gangproof.review.fixes.report import fix_lines
-from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.kueue.backing import unbacked_quotas
 from tests.helpers.gangproof.fix_objects import (
     job,
@@ -39,6 +38,7 @@ from tests.helpers.gangproof.public_reports import (
     volcano_gang,
     with_topology,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 OTHER_REMEDY = {
     "volcano#2067": "The thread reorders tiers, which this Volcano no longer needs.",

@@ -2,10 +2,10 @@
 
 import pytest
 
-from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, owned_by_job, settings
 from tests.helpers.gangproof.review_objects import written
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 
 @pytest.mark.extended(cases=1)

@@ -11,7 +11,6 @@ from gangproof.analysis.verification.budget import Exhausted
 from gangproof.review.fixes.forecast import Prospect
 from gangproof.review.fixes.report import describe, write_fixes
 from gangproof.review.fixes.rollout import Rollout
-from gangproof.review.fixes.search import find_fixes
 from gangproof.review.fixes.trials import Goal
 from gangproof.review.whatif.api import what_if
 from gangproof.systems.remedies.setting import Change, Risk
@@ -32,6 +31,7 @@ from tests.helpers.gangproof.fix_objects import (
     volcano_job,
     volcano_queue,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 NO_QUOTAS = volcano_conf("allocate", "priority", "gang", "predicates")
 PLAIN = volcano_conf("enqueue, allocate", "priority", "gang", "predicates", "proportion")

@@ -10,7 +10,6 @@ from gangproof.analysis.reductions import Immediate
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.review.fixes.forecast import Forecast, Prospect
 from gangproof.review.fixes.plan import Plan
-from gangproof.review.fixes.search import find_fixes
 from gangproof.review.fixes.trials import Goal, Trials
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.namespaces import namespace_quotas
@@ -39,6 +38,7 @@ from tests.helpers.gangproof.fix_objects import (
     yunikorn_job,
 )
 from tests.helpers.gangproof.public_reports import hosts, tas_queues
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 pytestmark = pytest.mark.extended
 

@@ -5,7 +5,6 @@ import pytest
 from gangproof.analysis.editing.edits import edited
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.work import work_of
-from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof.fix_objects import (
     KUEUE,
     VOLCANO,
@@ -25,6 +24,7 @@ from tests.helpers.gangproof.fix_objects import (
     volcano_queue,
     yunikorn_conf,
 )
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 
 def fixes(folder, *objects):

@@ -3,11 +3,11 @@
 import pytest
 
 import gangproof
-from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof import claim_objects as claims
 from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.generated_clusters import SELECTORS, SYSTEMS, claiming, gang, machine, running, settings
 from tests.helpers.gangproof.review_objects import obj, spec, written
+from tests.helpers.gangproof.shortcuts import find_fixes
 
 NODES = [claims.machine("n1"), claims.machine("n2")]
 

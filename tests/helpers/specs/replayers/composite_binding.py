@@ -20,8 +20,13 @@ from typing import Any
 from model.language import Machine
 from model.results.trace import Value
 from reference.cluster import Node, Resources
-from reference.schedulers import kubernetes as code
-from reference.schedulers.kubernetes import Outcome, Phase, Place, Plugin, Pod, PodGroup, PodSpec, Record, Scheduler
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.algorithm import Code
+from reference.schedulers.kubernetes.api import CompositePodGroup
+from reference.schedulers.kubernetes.events import Outcome, Record
+from reference.schedulers.kubernetes.groups import Phase, TrackedPod
+from reference.schedulers.kubernetes.options import DEFAULT_WEIGHTS, Options, Plugin
+from reference.schedulers.kubernetes.queue import Place
 from specs._support.walking import Call, SpecWalk
 from specs.composite.parameters import levels
 from specs.composite.state import Block, Child, Rack
@@ -69,19 +74,19 @@ class Subject:
         names = [self.machine.sorts[sort].names for sort in (Child, Rack, Block)]
         self.children, self.racks, self.blocks = names
         self.pods = [p["pods"]] * len(self.children) if isinstance(p["pods"], int) else list(p["pods"])
-        weights = {**code.DEFAULT_WEIGHTS, Plugin.PLACEMENT_BIN_PACKING: 0}
-        self.scheduler = Scheduler(code.Options(weights=weights, backoff_initial=0, backoff_max=0))
+        weights = {**DEFAULT_WEIGHTS, Plugin.PLACEMENT_BIN_PACKING: 0}
+        self.scheduler = Scheduler(Options(weights=weights, backoff_initial=0, backoff_max=0))
         slots = list(p["slots"])
         for i, (rack, size) in enumerate(zip(self.racks, slots, strict=True)):
             block = self.blocks[i // (len(slots) // len(self.blocks))]
             self.scheduler.add_node(Node(rack, Resources(vcore=size * UNIT), {"rack": rack, "block": block}))
             if i >= len(slots) - p["busy"] and size:
                 self.scheduler.create_pod(Pod(f"other-{rack}", PodSpec(Resources(vcore=size * UNIT))), rack)
-        self.scheduler.create_pod_group(code.CompositePodGroup(ROOT, p["min_groups"], topology_key="block"))
+        self.scheduler.create_pod_group(CompositePodGroup(ROOT, p["min_groups"], topology_key="block"))
         for composite in self.levels.places():
             above, least = self.levels.above(*composite), self.levels.least[composite[0]]
             parent = _named(above) if above else ROOT
-            self.scheduler.create_pod_group(code.CompositePodGroup(_named(composite), least, parent=parent))
+            self.scheduler.create_pod_group(CompositePodGroup(_named(composite), least, parent=parent))
         for i, child in enumerate(self.children):
             lowest = len(self.levels.sizes) - 1
             parent = _named((lowest, self.levels.above_child(i, lowest))) if self.levels.sizes else ROOT
@@ -169,7 +174,7 @@ class Subject:
                 return _calls_of(scheduler.decide())
         return [event]
 
-    def _members(self, child: str) -> Mapping[str, code.TrackedPod]:
+    def _members(self, child: str) -> Mapping[str, TrackedPod]:
         return self.scheduler.registry.members.get(child, {})
 
     def observed(self) -> dict[str, Value]:
@@ -213,7 +218,7 @@ def _calls_of(record: Record) -> list[Call]:
         elif tried.group == ROOT and tried.code is None:
             calls.append(("try_block", (tried.domain,)))
         elif tried.group == ROOT:
-            calls.append(("accept_block" if tried.code is code.Code.SUCCESS else "revert_block", (tried.domain,)))
+            calls.append(("accept_block" if tried.code is Code.SUCCESS else "revert_block", (tried.domain,)))
         elif tried.is_choice:
             placed = ("place_child", (tried.group, tried.domain)) if tried.domain else ("fail_child", (tried.group,))
             calls.append(placed)

@@ -8,15 +8,11 @@ from dataclasses import replace
 from types import MappingProxyType
 
 from model.results.trace import NamedState, Value
-from reference.schedulers.volcano import (
-    Job,
-    Scheduler,
-    Step,
-    StepKind,
-    Task,
-    Ties,
-)
+from reference.schedulers.volcano.api import Job, Task
 from reference.schedulers.volcano.plugins.plugin import Key
+from reference.schedulers.volcano.scheduler import Scheduler
+from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.ties import Ties
 from specs._support.walking import Call, Divergence
 from specs.predicate_cache.conformance.binding import Subject, _template, call_of, observed
 from tests.helpers.specs.sessions import SessionPoint, lead

@@ -8,17 +8,11 @@ from collections.abc import Hashable, Mapping, Sequence
 from types import MappingProxyType
 
 from model.results.trace import NamedState, Value
-from reference.schedulers.volcano import (
-    Job,
-    Record,
-    Scheduler,
-    Step,
-    StepKind,
-    TaskSpec,
-    TaskStatus,
-    Ties,
-)
+from reference.schedulers.volcano.api import Job, TaskSpec, TaskStatus
 from reference.schedulers.volcano.plugins.plugin import Key
+from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.ties import Ties
 from specs._support.walking import Call, Divergence
 from specs.volcano.conformance.binding import Place, SessionReader, Subject, job_name, observed
 from tests.helpers.specs.sessions import SessionPoint, lead

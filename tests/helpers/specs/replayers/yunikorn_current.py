@@ -15,16 +15,12 @@ from typing import ClassVar, Final
 
 from model.language import Machine
 from model.results.trace import NamedState, Value
-from reference.cluster import Constraints, Node, Resources
-from reference.schedulers.yunikorn.current import (
-    AddApplication,
-    Allocation,
-    Limit,
-    Partition,
-    PartitionOptions,
-    QueueConfig,
-    Request,
-)
+from reference.cluster import Constraints, Limit, Node, Resources
+from reference.schedulers.yunikorn.current.application import Request
+from reference.schedulers.yunikorn.current.messages import AddApplication, Allocation
+from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
+from reference.schedulers.yunikorn.current.queue import QueueConfig
 from specs._support.walking import Call, Divergence
 from specs.yunikorn.current import state as spec
 from tests.helpers.specs.replayers.replaying import Excused

@@ -18,24 +18,21 @@ from typing import Any
 
 from model.language import Machine
 from model.results.trace import NamedState, Value
-from reference.cluster import GangStyle, Node, Resources
-from reference.schedulers.yunikorn.current import (
+from reference.cluster import GangStyle, Limit, Node, Resources
+from reference.schedulers.yunikorn.current.application import Application, Request
+from reference.schedulers.yunikorn.current.messages import (
     AddApplication,
     Allocation,
     AllocationRelease,
     AllocationResponse,
-    Application,
-    ApplicationState,
-    Limit,
-    Partition,
-    PartitionOptions,
-    QueueConfig,
-    Request,
-    Result,
-    ResultType,
     TerminationType,
 )
+from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
+from reference.schedulers.yunikorn.current.queue import QueueConfig
+from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.shim.restart import anew
+from reference.schedulers.yunikorn.current.states import ApplicationState
 from specs._support.walking import Call, Divergence, SpecWalk
 from specs.yunikorn.current import state as spec
 from specs.yunikorn.current.groups import Group

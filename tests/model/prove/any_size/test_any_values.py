@@ -21,10 +21,10 @@ from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import Unreadable
 from model.results.proof import OpenValue
 from model.results.verdict import Outcome
-from specs._support.families import load_family
 from specs._support.parameters import check_size
 from tests.helpers.model import open_specs
 from tests.helpers.model.pools import Job, pool, rejecting
+from tests.helpers.specs.loading import load_family
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 

@@ -24,8 +24,9 @@ from model.parameters.smt.terms import Unreadable
 from model.prove.certificate.check import Answer
 from model.results.extent import covered_text, own_values_advice
 from model.results.verdict import Outcome
-from specs._support.families import load_family, widest_family
+from specs._support.families import widest_family
 from specs._support.loading import Instance
+from tests.helpers.specs.loading import load_family
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 

@@ -3,7 +3,9 @@
 import pytest
 
 from reference.cluster import Node, Resources
-from reference.schedulers.kubernetes import Edition, Options, Outcome, Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.events import Outcome
+from reference.schedulers.kubernetes.options import Edition, Options
 
 
 def reject(scheduler, name, pods, priority=0):

@@ -9,9 +9,11 @@ from typing import Any
 import pytest
 
 from reference.cluster import Node, Resources
-from reference.schedulers.kubernetes import Options, Outcome, Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.events import Outcome
 from reference.schedulers.kubernetes.invariants import broken_by, broken_invariants
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
+from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.queue import Place
 from reference.schedulers.kubernetes.scenario import run
 

@@ -12,20 +12,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.cluster import Cluster, Node, Placement, Resources
+from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.schedulers import schedule
-from reference.schedulers.kubernetes import (
-    Edition,
-    Options,
-    Outcome,
-    Pod,
-    PodGroup,
-    PodSpec,
-    Scheduler,
-    ScoringStrategy,
-)
+from reference.schedulers.kubernetes import Pod, PodGroup, PodSpec, Scheduler
+from reference.schedulers.kubernetes.events import Outcome
 from reference.schedulers.kubernetes.findnode import best_nodes, find_node
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.invariants import broken_by, broken_invariants
+from reference.schedulers.kubernetes.options import Edition, Options
 from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
 from reference.validate import validate
 from tests.helpers.reference.kubernetes_worlds import World, node, spec, violations_of

@@ -5,26 +5,23 @@ from __future__ import annotations
 import pytest
 
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources, Taint, TaintEffect, Toleration
+from reference.cluster.neighbours import PodAffinityTerm
+from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.errors import InputError
 from reference.framework.scores import normalised, pod_affinity_scores, topology_spread_scores
 from reference.schedulers import POLICIES, schedule
-from reference.schedulers.kubernetes import (
-    Code,
-    Options,
-    Plugin,
-    Pod,
+from reference.schedulers.kubernetes import Pod, PodSpec
+from reference.schedulers.kubernetes.algorithm import Code, placement_feasible
+from reference.schedulers.kubernetes.api import (
     PodAffinity,
-    PodAffinityTerm,
-    PodSpec,
     PreferredSchedulingTerm,
-    ScoringStrategy,
     TopologySpreadConstraint,
     WeightedPodAffinityTerm,
     WhenUnsatisfiable,
-    placement_feasible,
 )
 from reference.schedulers.kubernetes.findnode import Filters, find_node, total_scores
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
+from reference.schedulers.kubernetes.options import Options, Plugin
 from reference.schedulers.kubernetes.scores import balanced_score, node_fit_score
 from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
 

@@ -20,9 +20,12 @@ from hypothesis import strategies as st
 from gangproof.cli import run
 from reference.errors import InputError
 from reference.manifests import ManifestError
-from reference.schedulers.ray import NodeKind, SchedulingRequest, load_files, reply_json, schedule
 from reference.schedulers.ray.cluster_files import HEAD, read_files
+from reference.schedulers.ray.reply import reply_json
+from reference.schedulers.ray.request import NodeKind, SchedulingRequest
+from reference.schedulers.ray.scheduler import schedule
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.ray_files import load_files
 from tests.helpers.samples import example_count
 
 EXAMPLE = ROOT / "examples" / "raycluster"

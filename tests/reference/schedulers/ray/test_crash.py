@@ -5,7 +5,7 @@ import json
 import pytest
 
 from reference.parsing.document import json_field
-from reference.schedulers.ray import Edition
+from reference.schedulers.ray.edition import Edition
 from reference.schedulers.ray.script import play
 
 TYPES = {"head": {"resources": {}, "max": 1}, "A": {"resources": {"CPU": 1}, "max": 2}}

@@ -12,7 +12,8 @@ import pytest
 
 from gangproof.cli import run
 from reference.errors import InputError
-from reference.schedulers.ray import EXACT, Instance, LabelConstraint, Operator, ResourceRequest
+from reference.schedulers.ray.arithmetic import EXACT
+from reference.schedulers.ray.request import Instance, LabelConstraint, Operator, ResourceRequest
 from tests.helpers.reference.ray_answers import read
 
 A = {"resources": {"CPU": 2, "GPU": 1}, "max": 3}

@@ -8,20 +8,13 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 
-from reference.schedulers.ray import (
-    EXACT,
-    Edition,
-    NodeStatus,
-    SchedulingNode,
-    SchedulingReply,
-    SchedulingRequest,
-    Source,
-    Strategy,
-    TerminationCause,
-    scheduler,
-)
+from reference.schedulers.ray import scheduler
+from reference.schedulers.ray.arithmetic import EXACT
 from reference.schedulers.ray.candidates import Candidates
-from reference.schedulers.ray.request import IMPLICIT_PREFIX, InstanceStatus
+from reference.schedulers.ray.edition import Edition
+from reference.schedulers.ray.node import NodeStatus, SchedulingNode, Source, TerminationCause
+from reference.schedulers.ray.reply import SchedulingReply
+from reference.schedulers.ray.request import IMPLICIT_PREFIX, InstanceStatus, SchedulingRequest, Strategy
 from tests.helpers.reference.ray_answers import answer, comparable, read
 from tests.helpers.reference.ray_strategies import problems
 

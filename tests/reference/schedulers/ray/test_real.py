@@ -17,9 +17,11 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 
 from reference.parsing.document import json_field
-from reference.schedulers.ray import DOUBLES, Edition, NodeKind
+from reference.schedulers.ray.arithmetic import DOUBLES
+from reference.schedulers.ray.edition import Edition
 from reference.schedulers.ray.gcs_snapshot import read_snapshot
 from reference.schedulers.ray.read import Reader
+from reference.schedulers.ray.request import NodeKind
 from reference.schedulers.ray.script import play
 from tests.helpers.reference.ray_answers import FILES, answer, comparable, read, scenarios
 from tests.helpers.reference.ray_features import FEATURES, deciding

@@ -12,17 +12,18 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.parsing.document import json_field
-from reference.schedulers.ray import Edition, InstanceStatus, NodeTypeConfig, ResourceRequest
 from reference.schedulers.ray.autoscaler import Autoscaler
-from reference.schedulers.ray.fake import FakeCloud, FakeGcs, FakeInstaller, carry_out
+from reference.schedulers.ray.edition import Edition
+from reference.schedulers.ray.fake import FakeCloud, FakeGcs, FakeInstaller
 from reference.schedulers.ray.instance_manager.config import AutoscalingConfig, ReconcileConfig
 from reference.schedulers.ray.instance_manager.instance import InstanceUpdateEvent, ManagedInstance, ReconcileError
 from reference.schedulers.ray.instance_manager.life_cycle import STARTS, reachable, transitions
 from reference.schedulers.ray.instance_manager.manager import InstanceManager
 from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, ClusterState, RayNode
 from reference.schedulers.ray.instance_manager.provider import CloudInstance, CloudUnavailableError
-from reference.schedulers.ray.request import NodeKind
+from reference.schedulers.ray.request import InstanceStatus, NodeKind, NodeTypeConfig, ResourceRequest
 from reference.schedulers.ray.script import World
+from tests.helpers.reference.ray_cloud import carry_out
 from tests.helpers.reference.ray_script_strategies import scripts
 from tests.helpers.samples import example_count
 

@@ -10,8 +10,10 @@ import pytest
 
 from reference.errors import InputError
 from reference.parsing.document import Field
-from reference.schedulers.ray import EXACT, Edition, schedule
+from reference.schedulers.ray.arithmetic import EXACT
+from reference.schedulers.ray.edition import Edition
 from reference.schedulers.ray.scenario import run
+from reference.schedulers.ray.scheduler import schedule
 from tests.helpers.paths import ROOT
 from tests.helpers.reference.ray_answers import FILES, answer, comparable, known, read, scenarios
 

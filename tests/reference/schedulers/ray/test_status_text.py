@@ -10,10 +10,10 @@ import pytest
 
 from gangproof.cli import run
 from reference.errors import InputError
-from reference.schedulers.ray import NodeKind
 from reference.schedulers.ray.arithmetic import EXACT
-from reference.schedulers.ray.read import load_files
+from reference.schedulers.ray.request import NodeKind
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.ray_files import load_files
 
 CLUSTER = ROOT / "examples/raycluster/cluster.yaml"
 TEXTS = {release: ROOT / f"tests/data/ray-status-{release}.txt" for release in ("2.48", "2.60")}

@@ -13,19 +13,10 @@ from reference.cluster import Cluster, Node, QueueTree, Resources
 from reference.cluster import Queue as ClusterQueue
 from reference.errors import InputError
 from reference.schedulers import schedule
-from reference.schedulers.volcano import (
-    Configuration,
-    Edition,
-    JobSpec,
-    PodGroupPhase,
-    Queue,
-    Record,
-    Scheduler,
-    Step,
-    StepKind,
-    TaskSpec,
-    tiers,
-)
+from reference.schedulers.volcano.api import JobSpec, PodGroupPhase, Queue, TaskSpec
+from reference.schedulers.volcano.options import Configuration, Edition, tiers
+from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.statement import Step, StepKind
 from tests.helpers.reference.volcano_cases import picture
 
 EMPTY = Cluster((Node("n", Resources(vcore=1)),), QueueTree(ClusterQueue("root")), ())

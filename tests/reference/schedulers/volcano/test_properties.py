@@ -12,8 +12,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.schedulers import schedule
-from reference.schedulers.volcano import Edition, Scheduler, Statement, Step, StepKind, TaskStatus
+from reference.schedulers.volcano.api import TaskStatus
+from reference.schedulers.volcano.options import Edition
 from reference.schedulers.volcano.plugins.shares import Claim, deserved_shares
+from reference.schedulers.volcano.scheduler import Scheduler
+from reference.schedulers.volcano.statement import Statement, Step, StepKind
 from reference.validate import validate
 from tests.helpers.reference.strategies import clusters
 from tests.helpers.reference.volcano_cases import Case, as_placement, cases, picture

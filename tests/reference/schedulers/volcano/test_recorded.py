@@ -8,7 +8,7 @@ import pytest
 
 from bench.peers.volcano.agreement import digest, outcome, predict
 from bench.peers.volcano.clusters import Json, cluster
-from reference.schedulers.volcano import Options
+from reference.schedulers.volcano.options import Options
 from reference.schedulers.volcano.snapshot import Snapshot
 from reference.validate import validate
 from tests.helpers.paths import ROOT

@@ -9,13 +9,14 @@ import pytest
 
 from bench.peers.volcano.agreement import predict
 from bench.peers.volcano.clusters import API, Json
-from gangproof.analysis.diagnosis import Outlook, diagnose
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.review.pending.api import why_pending
 from reference.cluster import Eviction, EvictionRule, Reason, ReasonCode
 from reference.errors import InputError
 from reference.framework import PolicyRun
 from reference.validate import validate
 from solver_placement.explain import Kind
+from tests.helpers.gangproof.shortcuts import diagnose
 
 
 def obj(api: str, kind: str, name: str, **body: Any) -> Json:

@@ -8,7 +8,7 @@ import pytest
 
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.schedulers import schedule
-from reference.schedulers.volcano import Session
+from reference.schedulers.volcano.session import Session
 from reference.validate import validate
 
 SHAPES = 5

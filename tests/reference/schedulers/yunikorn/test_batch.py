@@ -23,7 +23,8 @@ from reference.cluster import (
 )
 from reference.cluster.amounts import show
 from reference.errors import InputError
-from reference.schedulers import POLICIES, schedule
+from reference.framework import get_policy
+from reference.schedulers import schedule
 from reference.schedulers.yunikorn import Gate, NodeOrder, Options
 from reference.validate import validate
 from tests.helpers.reference.strategies import clusters
@@ -194,7 +195,7 @@ def test_strict_order_holds_up_the_leaf_behind_a_gang_that_cannot_start() -> Non
 def test_bad_options(options: dict[str, object], message: str) -> None:
     made = cluster((1,), tree(leaf("root.a")), gang("x", "root.a", 1))
     with pytest.raises(InputError) as caught:
-        POLICIES["yunikorn"](made, **options)
+        get_policy("yunikorn").schedule(made, **options)
     assert str(caught.value) == message
 
 

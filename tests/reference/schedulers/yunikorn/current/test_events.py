@@ -18,6 +18,7 @@ from reference.cluster import (
     Assignment,
     Cluster,
     GangStyle,
+    Limit,
     Node,
     Placement,
     Queue,
@@ -27,22 +28,19 @@ from reference.cluster import (
     SortPolicy,
     TaskGroup,
 )
-from reference.schedulers.yunikorn.current import (
+from reference.schedulers.yunikorn.current.application import Application, Request
+from reference.schedulers.yunikorn.current.invariants import broken_invariants
+from reference.schedulers.yunikorn.current.messages import (
     AddApplication,
     Allocation,
     AllocationRelease,
-    Application,
-    ApplicationState,
-    Limit,
-    Partition,
-    PartitionOptions,
-    QueueConfig,
-    Request,
-    Result,
     TerminationType,
 )
-from reference.schedulers.yunikorn.current.invariants import broken_invariants
-from reference.schedulers.yunikorn.current.states import TRANSITIONS
+from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
+from reference.schedulers.yunikorn.current.queue import QueueConfig
+from reference.schedulers.yunikorn.current.result import Result
+from reference.schedulers.yunikorn.current.states import TRANSITIONS, ApplicationState
 from reference.schedulers.yunikorn.options import NodeOrder
 from reference.validate import validate
 from tests.helpers.samples import example_count

@@ -8,17 +8,17 @@ from typing import Any
 import pytest
 
 from reference.cluster import Constraints, Node, Resources
-from reference.schedulers.yunikorn.current import (
+from reference.schedulers.yunikorn.current.application import Application
+from reference.schedulers.yunikorn.current.invariants import broken_invariants
+from reference.schedulers.yunikorn.current.messages import (
     AddApplication,
     Allocation,
     AllocationRelease,
     AllocationResponse,
-    Application,
-    Partition,
-    QueueConfig,
     TerminationType,
 )
-from reference.schedulers.yunikorn.current.invariants import broken_invariants
+from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.queue import QueueConfig
 from tests.helpers.paths import ROOT
 
 RUNS = list(map(json.loads, (ROOT / "tests/data/recorded/yunikorn_findings.jsonl").read_text().splitlines()))

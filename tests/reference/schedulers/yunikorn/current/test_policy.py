@@ -12,22 +12,22 @@ from hypothesis import strategies as st
 from reference.cluster import Cluster, GangStyle, Node, Queue, QueueTree, RunningPod, SortPolicy
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.errors import InputError
-from reference.schedulers import SUPPORTED_FEATURES, schedule
+from reference.schedulers import schedule
 from reference.schedulers.yunikorn import NodeOrder
-from reference.schedulers.yunikorn.current import (
+from reference.schedulers.yunikorn.current import timers
+from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
+from reference.schedulers.yunikorn.current.gangs import StepKind
+from reference.schedulers.yunikorn.current.messages import (
     AddApplication,
     Allocation,
     AllocationRelease,
-    Partition,
-    PartitionOptions,
-    QueueConfig,
-    Result,
     TerminationType,
-    timers,
 )
-from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
-from reference.schedulers.yunikorn.current.gangs import StepKind
+from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
+from reference.schedulers.yunikorn.current.queue import QueueConfig
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
+from reference.schedulers.yunikorn.current.result import Result
 from reference.schedulers.yunikorn.current.shim.shim import Shim
 from reference.schedulers.yunikorn.current.shim.states import ShimState, TaskState
 from reference.schedulers.yunikorn.current.shim.task import ShimApplication, Task
@@ -36,6 +36,7 @@ from reference.simulation import make, simulate
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, NodeChange, Workload
 from specs._support.loading import load_spec
+from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.simulation_runs import Case, cases, crowded
 from tests.helpers.reference.strategies import clusters

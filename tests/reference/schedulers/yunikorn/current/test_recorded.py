@@ -10,9 +10,10 @@ from bench.peers.yunikorn.agreement import checksum, differences, load_objects, 
 from bench.peers.yunikorn.clusters import Json, generate
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.features import reduce_to
-from reference.schedulers import SUPPORTED_FEATURES, schedule
+from reference.schedulers import schedule
 from reference.validate import validate
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 
 RECORDS = list(map(json.loads, (ROOT / "tests/data/recorded/yunikorn.jsonl").read_text().splitlines()))
 

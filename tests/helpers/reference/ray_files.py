@@ -1,0 +1,27 @@
+"""Reads the requests of Ray's scheduler from files."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from reference.errors import InputWarning
+from reference.parsing.document import json_field
+from reference.parsing.files import read_text
+from reference.schedulers.ray.arithmetic import DOUBLES, Arithmetic
+from reference.schedulers.ray.read import load_request, read_problem
+from reference.schedulers.ray.request import SchedulingRequest
+
+
+def load(path: Path | str, arithmetic: Arithmetic = DOUBLES) -> SchedulingRequest:
+    """Read the request in a JSON file. Raises ManifestError."""
+    file = Path(path)
+    return read_problem(json_field(read_text(file), str(path)), arithmetic)
+
+
+def load_files(
+    paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES
+) -> tuple[SchedulingRequest, tuple[InputWarning, ...]]:
+    """Return the request in some files, and the warnings of `load_request`."""
+    request, files = load_request(paths, arithmetic)
+    return request, files.warnings
