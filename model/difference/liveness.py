@@ -95,7 +95,7 @@ class _Search:
         """Yield the runs that leave the answer open."""
         if (trace := self._other_end()) is not None:
             yield trace
-        yield from self._refused_in_a_trap(self._together.graph.targets[self._together.refused])
+        yield from self._refused_in_a_trap(self._together.graph.targets[self._together.refused].astype(np.int64))
 
     @functools.cached_property
     def _loops(self) -> FairLoops:
@@ -107,7 +107,8 @@ class _Search:
 
     @functools.cached_property
     def _trapped(self) -> Mask:
-        return _Prospects(self._together.leader, self._runs).trapped[self._together.states]
+        trapped: Mask = _Prospects(self._together.leader, self._runs).trapped
+        return trapped[self._together.states]
 
     def _failing_after(self, sound: Mask) -> Iterator[Trace]:
         """The goal is owed already when the follower becomes sound, or it becomes owed later."""

@@ -14,7 +14,8 @@ from reference.external.drivers import connect
 from reference.schedulers.ray.autoscaler import Autoscaler
 from reference.schedulers.ray.instance_manager.subscribers import RayInstaller, RayStopper
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.yunikorn import Core, EventName
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.events import EventName
 from specs.ray.conformance.binding import NEVER_S
 from tests.helpers.samples import example_count
 

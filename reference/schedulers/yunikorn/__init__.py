@@ -3,19 +3,3 @@
 The core has one method per event, so tests can drive it with random events and match each to a step of the spec.
 `batch` is a loop over the same core.
 """
-
-import lazy_loader
-
-# On first use, because `current`, which most runs use, needs none of these.
-__getattr__, __dir__, __all__ = lazy_loader.attach(
-    __name__,
-    submod_attrs={
-        "batch": ("SUPPORTED_FEATURES", "schedule"),
-        "core": ("Core",),
-        "enabled": ("Environment", "Timers"),
-        "events": ("CORE_DECIDES", "Event", "EventName", "Outcome", "Record"),
-        "options": ("Gate", "NodeOrder", "Options"),
-        "partition_state": ("NotEnabledError",),
-        "state": ("Allocation", "ApplicationState", "Ask", "GroupCount", "TrackedApplication"),
-    },
-)

@@ -15,9 +15,11 @@ from typing import Any
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.framework.serial_numbers import serial_numbers
-from reference.schedulers.yunikorn import ApplicationState, Event, EventName, Options, Outcome, Record
 from reference.schedulers.yunikorn.changing import ChangingCore
+from reference.schedulers.yunikorn.events import Event, EventName, Outcome, Record
+from reference.schedulers.yunikorn.options import Options
 from reference.schedulers.yunikorn.reasons import why_timed_out
+from reference.schedulers.yunikorn.state import ApplicationState
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 

@@ -8,10 +8,10 @@ from collections.abc import Iterator, Sequence
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.schedulers.yunikorn import NodeOrder
 from reference.schedulers.yunikorn.current.batch import NAME
 from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
+from reference.schedulers.yunikorn.options import NodeOrder
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 
 

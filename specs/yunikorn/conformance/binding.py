@@ -18,17 +18,13 @@ from typing import Any
 from model.language import Machine
 from model.results.trace import Value
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, SortPolicy, TaskGroup
-from reference.schedulers.yunikorn import (
-    ApplicationState,
-    Core,
-    Environment,
-    EventName,
-    Options,
-    Outcome,
-    Record,
-)
-from reference.schedulers.yunikorn import Gate as CoreGate
-from reference.schedulers.yunikorn import Timers as CoreTimers
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.enabled import Environment
+from reference.schedulers.yunikorn.enabled import Timers as CoreTimers
+from reference.schedulers.yunikorn.events import EventName, Outcome, Record
+from reference.schedulers.yunikorn.options import Gate as CoreGate
+from reference.schedulers.yunikorn.options import Options
+from reference.schedulers.yunikorn.state import ApplicationState
 from specs._support.walking import Call
 from specs.yunikorn import design as spec
 from specs.yunikorn.parameters import Queues, Timers, scope

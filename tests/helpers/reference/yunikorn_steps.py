@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from reference.schedulers.yunikorn import Core, Options, Record
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.events import Record
+from reference.schedulers.yunikorn.options import Options
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree
 
 LEFT_OUT = {

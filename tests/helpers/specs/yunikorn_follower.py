@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from model.language import Machine
 from model.semantics import State
-from reference.schedulers.yunikorn import Core, Event, EventName, Record
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.events import Event, EventName, Record
 from specs._support.walking import Call, SpecWalk
 from specs.yunikorn import design as spec
 from specs.yunikorn.conformance.binding import calls, observed

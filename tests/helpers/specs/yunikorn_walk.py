@@ -8,7 +8,9 @@ from dataclasses import dataclass, field
 
 from model.language import Machine, Variation
 from model.semantics import State
-from reference.schedulers.yunikorn import Core, Environment, Event, EventName
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.enabled import Environment
+from reference.schedulers.yunikorn.events import Event, EventName
 from specs._support.loading import build_spec
 from specs.yunikorn import Edition
 from specs.yunikorn.conformance.binding import Call, environment_for, subject_for

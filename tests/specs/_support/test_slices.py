@@ -22,7 +22,9 @@ from model.prove import prove
 from model.results.verdict import Outcome
 from model.results.wording import typed
 from specs._support.loading import SpecLoadError, load_spec
-from specs._support.slices.check import SliceError, check_follows, compare
+from specs._support.slices import SliceError
+from specs._support.slices.check import compare
+from specs._support.slices.follows import check_follows
 from specs.kubernetes import kubernetes
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, SLICED, mutants, slice_of

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from reference.schedulers.yunikorn import Event, EventName
+from reference.schedulers.yunikorn.events import Event, EventName
 from specs._support.walking import Divergence
 from specs.yunikorn.conformance.binding import calls, environment_for, observed
 from specs.yunikorn.design import Policy

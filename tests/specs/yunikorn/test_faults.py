@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from reference.schedulers.yunikorn import Core, cycle
+from reference.schedulers.yunikorn import cycle
+from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.queues import Queues as CoreQueues
 from reference.schedulers.yunikorn.state import Allocation, ApplicationState, TrackedApplication

@@ -13,7 +13,8 @@ from hypothesis import strategies as st
 
 from model.language import Machine
 from reference.cluster import Cluster
-from reference.schedulers.yunikorn import Options, Record
+from reference.schedulers.yunikorn.events import Record
+from reference.schedulers.yunikorn.options import Options
 from reference.simulation import Job, Workload, simulate
 from reference.simulation.log import lines
 from reference.simulation.schedulers.yunikorn import YuniKornScheduler, record_of

@@ -25,7 +25,9 @@ from gangproof.designs.drivers.reference.calls import Report, disabled, flat
 from gangproof.designs.drivers.vocabulary import ANY
 from model.language import Machine
 from model.results.trace import Value
-from reference.schedulers.yunikorn import ApplicationState, Core, Event, EventName
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.events import Event, EventName
+from reference.schedulers.yunikorn.state import ApplicationState
 from specs.yunikorn.conformance.binding import GROUP, calls, environment_for, observed, subject_for
 
 _SUBMISSIONS: Final = (EventName.SUBMIT, EventName.ASK_PLACEHOLDERS)

@@ -14,9 +14,11 @@ from typing import ClassVar, Final
 from model.language import Machine
 from model.results.trace import NamedState, Value
 from reference.cluster import Application, Cluster, Constraints, Node, Queue, Resources
-from reference.schedulers.yunikorn import ApplicationState, Core, Options, Outcome, Record
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.events import Outcome, Record
+from reference.schedulers.yunikorn.options import Options
 from reference.schedulers.yunikorn.partition_state import NotEnabledError
-from reference.schedulers.yunikorn.state import Allocation, Ask
+from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask
 from specs._support.walking import Call, Divergence
 from specs.yunikorn import design as spec
 from specs.yunikorn.conformance.binding import GROUP, observed, subject_for

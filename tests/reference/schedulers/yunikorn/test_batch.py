@@ -25,7 +25,7 @@ from reference.cluster.amounts import show
 from reference.errors import InputError
 from reference.framework import get_policy
 from reference.schedulers import schedule
-from reference.schedulers.yunikorn import Gate, NodeOrder, Options
+from reference.schedulers.yunikorn.options import Gate, NodeOrder, Options
 from reference.validate import validate
 from tests.helpers.reference.strategies import clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units

@@ -5,16 +5,11 @@ from __future__ import annotations
 import pytest
 
 from reference.cluster import PODS
-from reference.schedulers.yunikorn import (
-    ApplicationState,
-    Core,
-    Event,
-    EventName,
-    Gate,
-    NotEnabledError,
-    Options,
-    Outcome,
-)
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.events import Event, EventName, Outcome
+from reference.schedulers.yunikorn.options import Gate, Options
+from reference.schedulers.yunikorn.partition_state import NotEnabledError
+from reference.schedulers.yunikorn.state import ApplicationState
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
 from tests.helpers.reference.yunikorn_steps import LEFT_OUT, TESTED, one, reserve, rule, run
 from tests.reference.schedulers.yunikorn import test_reservation  # noqa: F401 - it enters Y1 to Y15

@@ -5,7 +5,9 @@ from __future__ import annotations
 import pytest
 
 from reference.cluster import Cluster, SortPolicy
-from reference.schedulers.yunikorn import Core, Environment, Gate, Options, Timers
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.enabled import Environment, Timers
+from reference.schedulers.yunikorn.options import Gate, Options
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree
 
 

@@ -20,21 +20,12 @@ from hypothesis.stateful import (
 )
 
 from reference.cluster import MEMORY, VCORE, Cluster, SortPolicy
-from reference.schedulers.yunikorn import (
-    CORE_DECIDES,
-    ApplicationState,
-    Core,
-    Environment,
-    Event,
-    EventName,
-    Gate,
-    NodeOrder,
-    NotEnabledError,
-    Options,
-    Outcome,
-    Record,
-    Timers,
-)
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.enabled import Environment, Timers
+from reference.schedulers.yunikorn.events import CORE_DECIDES, Event, EventName, Outcome, Record
+from reference.schedulers.yunikorn.options import Gate, NodeOrder, Options
+from reference.schedulers.yunikorn.partition_state import NotEnabledError
+from reference.schedulers.yunikorn.state import ApplicationState
 from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
 

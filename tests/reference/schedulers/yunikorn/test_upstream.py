@@ -21,7 +21,10 @@ from reference.cluster import (
     SortPolicy,
     TaskGroup,
 )
-from reference.schedulers.yunikorn import ApplicationState, Core, EventName, Gate, Options, Outcome
+from reference.schedulers.yunikorn.core import Core
+from reference.schedulers.yunikorn.events import EventName, Outcome
+from reference.schedulers.yunikorn.options import Gate, Options
+from reference.schedulers.yunikorn.state import ApplicationState
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
 
 S = ApplicationState

@@ -13,7 +13,6 @@ from reference.cluster import Cluster, GangStyle, Node, Queue, QueueTree, Runnin
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.errors import InputError
 from reference.schedulers import schedule
-from reference.schedulers.yunikorn import NodeOrder
 from reference.schedulers.yunikorn.current import timers
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
 from reference.schedulers.yunikorn.current.gangs import StepKind
@@ -32,6 +31,7 @@ from reference.schedulers.yunikorn.current.shim.shim import Shim
 from reference.schedulers.yunikorn.current.shim.states import ShimState, TaskState
 from reference.schedulers.yunikorn.current.shim.task import ShimApplication, Task
 from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS
+from reference.schedulers.yunikorn.options import NodeOrder
 from reference.simulation import make, simulate
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, NodeChange, Workload
