@@ -27,15 +27,15 @@ PROMISED = {
         "{'small': 3}",
     ],
     "ray_idle_workers": [
-        r"idle_workers: HOLDS.*scaling_stops: VIOLATED.*possible, not forced: .*create\(",
-        r"\*\*`scaling_stops` is violated\*\*.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
+        r"HOLDS: every property.*VIOLATED: scaling_stops.*possible, not forced: .*create\(",
+        r"\*\*VIOLATED:\*\* `scaling_stops`.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
         "violated at 18, holds at 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
-        r"healed: scaling_stops, every_group_is_created.*require spare\(\) > 0.*keep_needed: HOLDS",
+        r"healed: scaling_stops, every_group_is_created.*require spare\(\) > 0.*keep_needed.*HOLDS",
         "every property, for all 288 sets of size=1..2 workers=2..3 boot_time=1..6 idle_timeout=1..6, with 2 Group",
     ],
     "review_a_proposal": [
-        "proposal: HOLDS.*quota_never_exceeded: VIOLATED.*healed: quota_never_exceeded",
-        "HOLDS repair [^.]*any.{1,2}number.{1,2}of[^.<]*every.{1,2}quota.*one_large_gang_reserves +HOLDS",
+        "proposal.*HOLDS: .*VIOLATED: quota_never_exceeded.*healed: quota_never_exceeded",
+        "HOLDS: [^.]*any.{1,4}number.{1,4}of[^.<]*every.{1,4}quota.*one_large_gang_reserves +holds",
         r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
@@ -44,7 +44,7 @@ PROMISED = {
     ],
     "volcano_eviction_loop": [
         "reclaim_stops.*1,221 of 13,608.*heals reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",
-        "1221 +1221.*1304 +0.*1119 +4586.*121 +2806",
+        "1221 +1221.*1304 +0.*no limit +no limit.*2 +2.*121 +2806",
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
     "volcano_gang_eviction": [
@@ -55,12 +55,12 @@ PROMISED = {
     "why_fair_is_rejected": [
         "quota 5: impossible.*quota 6: possible",
         "one_leaf +1 +VIOLATED.*one_leaf +2 +HOLDS.*two_leaves +2 +VIOLATED.*two_leaves +3 +HOLDS",
-        "deadlock_free: VIOLATED",
+        "timers=off.*Also violated: [^.]*deadlock_free",
     ],
     "write_a_spec": [
-        "quota_never_exceeded: VIOLATED.*healed: quota_never_exceeded",
-        "HOLDS repair.*: quota_never_exceeded for any number of Gang.*every.{1,2}size.*every.{1,2}quota",
-        "HOLDS fitting.*: deadlock_free for any number of Gang",
+        "VIOLATED: quota_never_exceeded.*healed: quota_never_exceeded",
+        "repair .*HOLDS: quota_never_exceeded for any number of Gang.*every.{1,2}size.*every.{1,2}quota",
+        "fitting .*HOLDS: deadlock_free for any number of Gang",
     ],
     "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*, 0 regressions"],
 }

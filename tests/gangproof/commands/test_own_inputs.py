@@ -45,12 +45,17 @@ def simulate(folder: Path, *columns: str) -> int:
     return run(["simulate", str(EXAMPLE), "--policy", "first-fit", "--trace", str(trace), "--json"])
 
 
-@pytest.mark.parametrize(("column", "runs"), [("vcore", True), ("cpu", True), ("CPU", True), ("cores", False)])
+@pytest.mark.parametrize(("column", "runs"), [("vcore", True), ("cpu", True), ("CPU", True), ("fpga", False)])
 def test_a_job_runs_or_its_resource_is_named(capsys: Capture, tmp_path: Path, column: str, runs: bool) -> None:
     assert simulate(tmp_path, column) == 0
     said = json.loads(capsys.readouterr().out)
     assert said["finished"] == runs
     assert any(f"no node has {column!r}" in each for each in said["warnings"]) != runs
+
+
+def test_a_column_that_looks_like_cpus_is_refused(capsys: Capture, tmp_path: Path) -> None:
+    assert simulate(tmp_path, "cores") == 2
+    assert "name it cpus" in capsys.readouterr().err
 
 
 def test_cpu_and_vcore_are_one_column(capsys: Capture, tmp_path: Path) -> None:
