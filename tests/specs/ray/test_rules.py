@@ -43,5 +43,5 @@ def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
 
 
 def test_every_upstream_bug_is_documented() -> None:
-    rows = re.findall(r"^\| \[((?:kube)?ray#\d+)\]\S+ \| `(\w+)` \| \d+ \|$", REFERENCE, re.MULTILINE)
+    rows = re.findall(r"^\| ((?:kube)?ray#\d+) \| `(\w+)` \| \d+ \|$", REFERENCE, re.MULTILINE)
     assert rows == [(m.report, m.violated) for m in MUTANTS if m.report]
