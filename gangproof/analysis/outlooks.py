@@ -25,6 +25,7 @@ from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prosp
 from gangproof.analysis.policies import POLICY_CODES, admission_conditions
 from gangproof.analysis.samples import PoolSamples, by_pool
 from gangproof.analysis.separate_jobs import SeparateJobs
+from gangproof.analysis.slots import occupants
 from gangproof.analysis.start_status import start_status
 from gangproof.analysis.support import Support, exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
@@ -35,6 +36,7 @@ from gangproof.analysis.verification.runs import cause_of
 from gangproof.systems import stand_in_caveats
 from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode
 from reference.cluster.reasons import MAY_EXIST, CaveatCode
+from reference.cluster.status import Lifetime
 from reference.dynamics import Event, State, Timer
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import is_held
@@ -126,7 +128,7 @@ class Outlooks:
             found = replace(self._diagnosis(name, self._cause(name), answer), starts_in_likeliest_order=is_likely)
             return _with_status(self._support, found, race)
         if doubt := start_status(self._support, name).reason or self._starts_without_its_pods(name):
-            answer = Answer(Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported.")
+            answer = Answer(Outlook.UNKNOWN, "Unknown. It starts now in our model, but the real cluster may differ.")
             if not (start_status(self._support_without_policies, name).is_open or self._starts_without_its_pods(name)):
                 provided = admission_conditions(self._support.blocking(name, at_once=True))
                 answer = Answer(Outlook.UNKNOWN, "It starts now.", provided=provided)
@@ -472,7 +474,9 @@ class Outlooks:
             return Answer(Outlook.EXTERNAL, external)
         fired = blockers.timeouts(name, bad)
         if is_hopeless and not fired:
-            return self._refused(name, Outlook.NEVER, advice.never("It stays", cause, cause_of(alone, name)))
+            lasting = cause_of(alone, name)
+            text = advice.never("It stays", cause, lasting) + self._assumed_to_stay(name, lasting)
+            return self._refused(name, Outlook.NEVER, text)
         if text := blockers.awaited_gates(name):
             return Answer(Outlook.EXTERNAL, text)
         if text := blockers.awaited_loop(name, bad):
@@ -489,6 +493,15 @@ class Outlooks:
         limits = {each: self._first[each].definition.placeholder_timeout_seconds for each in fired}
         known = [timers.get(each) or Timer(each, seconds, seconds) for each, seconds in limits.items()]
         return Answer(Outlook.STUCK, f"Not before {advice.timeouts(known)}. {text}", False, fired)
+
+    def _assumed_to_stay(self, name: str, lasting: Reason) -> str:
+        """Name the pods in the gang's way that count as services only because nothing says that they end."""
+        if lasting.code is not ReasonCode.NO_NODE_FITS:
+            return ""
+        cluster = self._analysis.cluster
+        unknown = {pod.name for pod in cluster.foreign if pod.lifetime is Lifetime.UNKNOWN}
+        pods = [pod for pod in occupants(cluster, self._first[name].definition.task_groups) if pod in unknown]
+        return f" This assumes that {sample(pods)} will keep running." if pods else ""
 
     def _refused(self, name: str, outlook: Outlook, text: str) -> Answer:
         if name in self._analysis.starts.decided:

@@ -16,12 +16,12 @@ def slots(node: Node, group: TaskGroup) -> int:
 
 
 def occupants(cluster: Cluster, groups: Collection[TaskGroup]) -> tuple[str, ...]:
-    """Return the pods outside the queues that hold what a pod of the groups lacks, on a node that is large enough."""
+    """Return the pods outside the queues that hold what one more pod of the groups lacks, on a large enough node."""
     found = set[str]()
     for group in groups:
         lacking = {}
         for node in cluster.nodes:
-            request = node.counted(group.pod_resource)
+            request = node.counted(group.pod_resource) * (slots(node, group) + 1)
             if node.admits(group.constraints) and request.fits_in(node.capacity):
                 lacking[node.name] = node, [name for name in request if request[name] > node.available.amount(name)]
         for pod in cluster.foreign:

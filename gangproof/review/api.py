@@ -94,7 +94,7 @@ def _prepare_fixes(directory: StrPath | None, gangs: Sequence[str]) -> None:
     if gangs and directory is None:
         raise UsageError("`gangs` names the gangs to search fixes for, so it needs `fixes`")
     if directory is not None and make_directory(Path(directory)):
-        raise FileError(f"{directory}: the directory is not empty, and old patches could be mistaken for new ones")
+        raise FileError(f"{directory} is not empty; name a new directory, so that old patches do not pass for new ones")
 
 
 def _subjects(

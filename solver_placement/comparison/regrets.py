@@ -60,6 +60,8 @@ class Regret:
     """The pending gangs that hold the quota, the nodes or the head of the queue that a refused gang needs."""
     may_need_other_cards: bool = False
     """Whether the policy found no room, and ``better`` may rest on another arrangement of the shares of GPUs."""
+    followers: int = 0
+    """How many later gangs the solver places beside ``better``. The policy might place them worse."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -234,9 +236,8 @@ class _Search:
 
         def regret(kind: Mistake, cost: int, better: Placement) -> Regret:
             cells = _cells(self._placement, gang), _cells(better, gang)
-            return Regret(
-                gang, after.fixed, kind, cost, *cells, _flavors(self._placement, gang), _flavors(better, gang)
-            )
+            flavors = _flavors(self._placement, gang), _flavors(better, gang)
+            return Regret(gang, after.fixed, kind, cost, *cells, *flavors, followers=len(set(better.admitted) - {gang}))
 
         if gang not in self._placement.admitted:
             yield regret(Mistake.REFUSAL, before.loss - after.loss, before.best)

@@ -29,7 +29,7 @@ def unbounded_text(proof: Proof) -> Iterator[str]:
     if not proof.unbounded or all(verdict.outcome is not Outcome.HOLDS for verdict in proof.properties):
         return
     named = [name if len(sides) > 1 else f"{name} ({sides[0]} end)" for name, sides in proof.unbounded.items()]
-    yield f"Ranges that are not proved: {', '.join(named)}. What holds does so even if values go beyond them."
+    yield f"Ranges that are not proved: {', '.join(named)}. The proofs do not rely on them."
     if any(claimed.statement for claimed in proof.claimed):
         yield "Liveness holds only if a run may go on there. In `check`, a run stops before a step that leaves a range."
 

@@ -155,24 +155,26 @@ def without_fix(problem: Problem) -> str:
 
 def fix_lines(fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose: bool = True) -> list[str]:
     """Return the best fix of the first problems, or of those ``among`` them. Those with the same fix share it."""
-    texts: dict[object, tuple[str, list[str]]] = {}
-    for each in (each for each in (fixes.problems if among is None else among) if not each.only_waits):
+    texts: dict[object, tuple[str, str, list[str]]] = {}
+    for each in fixes.problems if among is None else among:
+        if each.only_waits and not each.fixes:
+            continue
         offered = each.offered or fixes.also_resolving(each)
         text = describe(offered[0], verbose=verbose) if offered else without_fix(each)
-        texts.setdefault(offered[0].changes if offered else text, (text, []))[1].append(each.name)
-    lines = [
-        f"{'No fix' if key == text else 'Fix'} for {series(names, 3)}: {text}" for key, (text, names) in texts.items()
-    ]
+        label = "To speed up" if each.only_waits else "Fix for" if offered else "No fix for"
+        texts.setdefault((label, offered[0].changes if offered else text), (label, text, []))[2].append(each.name)
+    lines = [f"{label} {series(names, 3)}: {text}" for label, text, names in texts.values()]
     rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists all"] if lines[_MAX_FIXES:] else []
     return [*map(one_line, lines[:_MAX_FIXES]), *rest, *map(one_line, _about_waiting(fixes))]
 
 
 def _about_waiting(fixes: Fixes) -> list[str]:
     lines = []
-    if waiting := sum(each.only_waits and not each.is_outlook_unknown for each in fixes.problems):
+    unfixed = [each for each in fixes.problems if not each.fixes]
+    if waiting := sum(each.only_waits and not each.is_outlook_unknown for each in unfixed):
         own = "gang only waits and needs" if waiting == 1 else "gangs only wait and need"
         lines.append(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME.")
-    if unknown := [each.name for each in fixes.problems if each.is_outlook_unknown]:
+    if unknown := [each.name for each in unfixed if each.is_outlook_unknown]:
         lines.append(
             f"Whether waiting helps is unknown for {series(unknown, 3)}. To search for a fix, add --gang NAME."
         )

@@ -306,7 +306,7 @@ def _qualified_by_caveats(cluster: Cluster, report: PendingReport) -> PendingRep
 def _about_doubtful_fit(cluster: Cluster, found: Explanation, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
     """Report that the solver's answer cannot be trusted, because of ``doubt``."""
     result = "fits" if found.status is Status.FITS else "does not fit"
-    advice = f"Unknown. In the model it {result}, but that answer is not supported."
+    advice = f"Unknown. It {result} in our model, but the real cluster may differ."
     message = cluster.gangs()[found.gang].message
     unsure = Diagnosis(found.gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice, message)
     explanation = replace(found, status=Status.UNKNOWN, placement=None)

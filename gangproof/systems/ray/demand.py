@@ -79,7 +79,7 @@ class RayAnalysis:
                 diagnosis = self._diagnosis(i, blocked[1])
             elif demand.name in self._blocked:
                 reason = Reason(self._blocked[demand.name], ReasonCode.UNSUPPORTED)
-                advice = "Unknown. In the model it starts now, but that answer is not supported."
+                advice = "Unknown. It starts now in our model, but the real cluster may differ."
                 diagnosis = Diagnosis(demand.name, reason, Outlook.UNKNOWN, advice)
             elif contradiction := self._contradiction(demand):
                 predicted, hidden = contradiction

@@ -137,3 +137,11 @@ def test_nodes_without_room_change_no_regret():
     (at_once,), (deferred,) = (gp.compare(each, "first-fit", witness=False).comparison.policies for each in (few, many))
     assert [(regret.gang, regret.kind, regret.cost) for regret in deferred.regrets.found] == [("g0", Mistake.NODES, 1)]
     assert deferred.regrets == at_once.regrets
+
+
+@pytest.mark.parametrize(("capacities", "sizes", "followers"), [((4, 2), (2, 4), 1), ((4, 3, 2), (2, 3, 4), 2)])
+def test_advice_says_when_it_needs_the_later_gangs_to_be_placed_well(capacities, sizes, followers):
+    compared = gp.compare(cluster_of(capacities, gangs(*sizes)), "first-fit", witness=False)
+    (regret,) = compared.comparison.policies[0].regrets.found
+    assert regret.followers == followers
+    assert ("later gangs" in " ".join(str(compared).split())) == (followers > 1)

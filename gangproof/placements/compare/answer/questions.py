@@ -169,7 +169,8 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
     why = [regret_text(regret, own.name, subject.cluster) for regret in regrets[:1]]
     changes = list(_setting(subject, losses))
     if losses.order_price and losses.order_price.value:
-        changes.append(Change(f"Only the order or the shares: that takes room from gangs that {result.name} starts."))
+        price = f"Some gangs that {result.name} starts would then have to wait."
+        changes.append(Change(f"The order of the gangs, or the fair shares. {price}"))
     return Finding([f"{lost}."], why or list(map(subject.reason, gained[:1])), changes)
 
 

@@ -100,7 +100,7 @@ def regret_text(regret: Regret, phase: str, cluster: Cluster) -> str:
         return f"{regret.gang} was admitted, {cost} on any nodes."
     chosen, better = _choices(regret)
     if regret.kind is Mistake.NODES:
-        return f"{regret.gang} went to {chosen}, {cost}; {better} would avoid that."
+        return f"{regret.gang} went to {chosen}, {cost}; {better} would avoid that{_if_well_placed(regret)}."
     if _has_other_flavor(regret):
         return f"{regret.gang} got {chosen} and found no nodes, {cost}; it could start in {better}."
     if regret.holders:
@@ -115,12 +115,17 @@ def decision_text(decision: Regret, lost: str) -> str:
     """Describe the decision after which the gang ``lost`` no longer fits."""
     chosen, better = _choices(decision)
     if decision.kind is not Mistake.REFUSAL:
-        return f"{decision.gang} went to {chosen}; {better} would leave room for {lost}."
+        return f"{decision.gang} went to {chosen}; {better} would leave room for {lost}{_if_well_placed(decision)}."
     if _has_other_flavor(decision):
         return f"{lost} got {chosen} and found no nodes; it could start in {better}."
     if decision.may_need_other_cards:
         return f"{lost} found no room; it fits on {better} {_IF_REARRANGED}."
     return f"{lost} was left out, although it could start on {better}."
+
+
+def _if_well_placed(regret: Regret) -> str:
+    """One follower is the gang that gains. With more, the better decision alone may not be enough."""
+    return ", if the later gangs are placed well too" if regret.followers > 1 else ""
 
 
 def _has_other_flavor(regret: Regret) -> bool:
