@@ -94,6 +94,8 @@ def _headline(result: FuzzedDriver) -> str:
     counts = {"reported step": result.steps, "observed state": result.observations}
     compared = " and ".join(counted(number, noun) for noun, number in counts.items() if number)
     allows = f" The spec allows {compared}." if compared else ""
+    if result.sought:  # no step was urgent, and no other property was checked
+        return f"PASSED: {result.driver} does not violate {result.sought} for {scope}{_sizes(result)}.{allows}"
     return f"PASSED: {result.driver} follows {result.spec} for {scope}{_sizes(result)}.{allows}"
 
 
@@ -108,6 +110,8 @@ def _sizes(result: FuzzedDriver) -> str:
 
 
 def _parting(played: Played) -> str:
+    if played.is_silent:
+        return "The driver reported no step and no state, so nothing shows what the code did."
     if played.parting_step is not None:
         step = f"step {played.parting_step} of {played.steps}"
         return f"It parts from the counterexample at {step}, and does not take {played.parting_call}."
@@ -146,6 +150,8 @@ def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
         yield f"The driver does not take {listed(unknown)}. If its code has that number, give it as a parameter."
     if failure.first_repeated is not None:
         yield f"The code repeated the inputs from number {failure.first_repeated + 1} on in this way {ROUNDS} times."
+    if result.played and not result.observations:
+        yield "The driver reports no state, so this assumes that each step has the same effect as in the spec."
     if not result.runs:
         yield "The driver failed before its first reply. Check that it and its scheduler are installed."
     often = f"These inputs failed in {failure.failed} of {counted(failure.attempts, 'replay')}."
@@ -158,6 +164,9 @@ def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
 
 
 def _notes_on_parting(result: FuzzedDriver, played: Played) -> Iterator[str]:
+    if played.is_silent:
+        yield "Let the driver report the cells that the property reads, in observed()."
+        return
     yield (
         f"This is no proof that the code lacks the flaw. It got {counted(result.inputs, 'input')} in "
         f"{counted(result.runs, 'run')}, first near the counterexample and then at random."

@@ -102,6 +102,8 @@ def fuzz_driver(
     ignored = set(names_of(ignore))
     if isinstance(stored, Counterexample):
         playing.check_playable(built, stored)
+        if stored.violated in ignored:
+            raise UsageError(f"`ignore` has {stored.violated}, which is the property of the counterexample")
         ignored = set(playing.other_properties(built, stored.violated))
     subject = Subject(
         driver, built, options=options or {}, ignored=ignored, seed=seed, deadline=deadline, progress=progress

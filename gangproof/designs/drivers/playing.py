@@ -61,6 +61,8 @@ def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[P
     try:
         for run in _failures(search, follower, inputs):
             if flaw.is_shown_by(run):
+                if not (run.ending or search.counts.steps or search.counts.observations):
+                    return Played(len(counterexample.steps), is_silent=True), None, f"the inputs alone violate {name}"
                 return Played(len(counterexample.steps)), Shrinker.of(search, run).failure(), ""
             others.append(run)
             if run.kind is Kind.TIMEOUT or len(others) == _MOST_OTHER_FAILURES:

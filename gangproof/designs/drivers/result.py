@@ -45,6 +45,8 @@ class Played:
     parting_call: str = ""
     other_failure: str = ""
     """How a run failed that did not show the violation."""
+    is_silent: bool = False
+    """Whether the spec reached the violation before the driver had reported anything."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)

@@ -85,6 +85,14 @@ class Ending(NamedTuple):
     first_repeated: int
 
 
+class _Violation(NamedTuple):
+    """The property ``name`` is violated after so many ``records``, and so many ``steps`` of the last reply."""
+
+    name: str
+    records: int
+    steps: int
+
+
 class _Rejected(Exception):
     """The spec does not allow what the driver has reported."""
 
@@ -95,7 +103,11 @@ class _Rejected(Exception):
 
 
 class Run:
-    """Starts a scheduler, and judges what it does with each input. If it ``may_decline``, no step is urgent."""
+    """Starts a scheduler, and judges what it does with each input.
+
+    If it ``may_decline`` the spec's flaw, no step is urgent, and a violation counts only if the rest of the reply fits
+    the spec too. The flaw may be in the effect of a step, and only that rest shows if the code has the same effect.
+    """
 
     def __init__(self, words: Vocabulary, driver: Connection, seed: int, *, may_decline: bool = False) -> None:
         self._may_decline = may_decline
@@ -119,6 +131,7 @@ class Run:
         """The actions that must not be enabled after a reply."""
         self._without_effect: set[Call] = set()
         """The calls since the candidates last changed."""
+        self._unconfirmed: _Violation | None = None
 
         # Why it has ended, if it has.
         self.kind: Kind | None = None
@@ -181,6 +194,15 @@ class Run:
             self._fail(Kind.of(error), str(error))
         except FileError as error:  # the reply has a value that the spec does not know
             self._fail(Kind.VALUE, str(error))
+        if self._unconfirmed and (self.kind is None or self.is_error_in_spec):
+            self._end_at(self._unconfirmed)
+
+    def _end_at(self, violation: _Violation) -> None:
+        del self.records[violation.records :]
+        if self.exchanges:
+            del self.exchanges[-1].steps[violation.steps :]
+        self.missing_element = ""
+        self._fail(Kind.PROPERTY, violation.name)
 
     def _fail(self, kind: Kind, detail: str) -> None:
         self.kind = kind
@@ -301,7 +323,10 @@ class Run:
         self.records.append(record)
         if not after:
             raise _Rejected(failure, detail)
-        if violated := violated_in_all(after):
-            raise _Rejected(Kind.PROPERTY, min(violated))
+        if (violated := violated_in_all(after)) and not self._unconfirmed:
+            if not self._may_decline:
+                raise _Rejected(Kind.PROPERTY, min(violated))
+            steps = self.exchanges[-1].steps if self.exchanges else []
+            self._unconfirmed = _Violation(min(violated), len(self.records), len(steps))
         self.candidates = after
         self.evidence.visited.append(after)

@@ -231,3 +231,85 @@ def test_a_deadlock_counts_only_if_no_event_ends_it(has_timeout, outcome):
 
     stuck = gangproof.check(retrying, retries=False)
     assert play(Ticking, stuck, retrying, options={"failures": 1}).outcome == outcome
+
+
+def leaking() -> Machine:
+    """The flaw is in the effect of ``cancel``, so repaired code takes the same steps."""
+    m = Machine("leaking")
+    is_held = m.scalar("is_held", bool, init=False)
+    is_running = m.scalar("is_running", bool, init=False)
+
+    @m.action
+    def start():
+        require(~is_running)
+        is_running.next = True
+        is_held.next = True
+
+    @m.action
+    def cancel():
+        require(is_running)
+        is_running.next = False
+
+    @m.action
+    def sweep():
+        require(is_held, ~is_running)
+        is_held.next = False
+
+    @m.always
+    def no_leak():
+        return is_running | ~is_held
+
+    return m
+
+
+class Silent:
+    inputs = ("start", "cancel")
+
+    def perform(self, action):
+        self.last = action
+
+
+@pytest.mark.parametrize("is_event", [False, True])
+@pytest.mark.parametrize(("leaks", "outcome"), [(True, "violated"), (False, "unknown")])
+def test_a_flawed_effect_counts_only_if_the_code_has_it(is_event, leaks, outcome):
+    class Observing:
+        inputs = ("start",) if is_event else ("start", "cancel")
+        last = None
+
+        def events(self):
+            return [("cancel",)] if is_event and self.last == "start" else []
+
+        def perform(self, action):
+            self.last = action
+            return [(action,)] if action not in self.inputs else []
+
+        def observed(self):
+            return {"is_held": self.last == "start" or (leaks and self.last == "cancel")}
+
+    result = play(Observing, gangproof.check(leaking), leaking)
+    assert result.outcome == outcome
+    assert leaks or "is_held is false in the scheduler" in result.played.other_failure
+
+
+def test_a_violation_counts_although_the_same_reply_ends_it():
+    sweeping = type("Sweeping", (Silent,), {"perform": lambda _, action: [("sweep",)] if action == "cancel" else []})
+    result = play(sweeping, gangproof.check(leaking), leaking)
+    assert [step.action for step in result.failure.trace.steps] == ["start", "cancel"]
+    assert "reports no state" in str(result)
+
+
+def test_a_driver_that_reports_nothing_is_not_said_to_have_the_flaw():
+    result = play(Silent, gangproof.check(leaking), leaking)
+    assert result.outcome == "unknown"
+    assert "observed()" in str(result)
+
+
+def test_the_saved_run_of_a_flaw_passes_only_for_its_property():
+    play(Failing, gangproof.check(retrying), retrying, options={"failures": 10**6}, output="run.json")
+    result = gangproof.fuzz_driver(retrying, Failing, replay="run.json", options={"failures": 20})
+    assert str(result).startswith("PASSED: Failing does not violate succeeds")
+
+
+def test_the_property_of_the_counterexample_cannot_be_ignored(flaw):
+    with pytest.raises(gangproof.UserError, match="quota_holds"):
+        play(Flawed, flaw, ignore="quota_holds")
