@@ -6,6 +6,7 @@ import itertools
 import re
 import shlex
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof.designs.blocks import spec_line
@@ -17,7 +18,7 @@ from gangproof.designs.guards import guard_blocks
 from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table
 from gangproof.output.text import NO_BREAK, WIDTH, counted
 from model.parameters.tuples import is_numeric
-from model.results.trace import NamedState, show
+from model.results.trace import Evidence, NamedState, Trace, show
 from model.results.trace_blocks import TraceBlock
 from model.results.wording import format_values, listed
 from specs._support.subjects import subject_of
@@ -66,7 +67,15 @@ def cause(failure: Failure) -> Iterator[Block]:
         for guard in (failure.guard, *failure.alternatives):
             yield from guard_blocks(guard, "there")
     elif failure.trace and failure.trace.evidence:
-        yield Code(_CELL_FILE.sub("in a cell, line ", failure.trace.evidence.text(WIDTH)))
+        evidence = _for_code(failure.trace.evidence, failure.trace)
+        yield Code(_CELL_FILE.sub("in a cell, line ", evidence.text(WIDTH)))
+
+
+def _for_code(evidence: Evidence, trace: Trace) -> Evidence:
+    """Name steps by their calls, because the table numbers only inputs. The spec's fairness does not bind code."""
+    heading = re.sub(r", as in step \d+", "", evidence.heading)
+    heading = re.sub(r"\bstep (\d+)", lambda found: trace.steps[int(found[1]) - 1].call, heading)
+    return replace(evidence, heading=heading, assumptions=None)
 
 
 def _headline(result: FuzzedDriver) -> str:
@@ -74,6 +83,8 @@ def _headline(result: FuzzedDriver) -> str:
     runs = f"{inputs} in {counted(result.runs, 'run')}, seed {result.seed}"
     scope = f"{inputs} of the saved run" if result.is_replay else runs
     where = f" with {format_values(result.changed)}" if result.changed else ""
+    if result.failure and result.failure.is_error_in_spec:
+        return f"VIOLATED{where} after {scope}: the spec itself has an error: {result.failure.message}"
     if result.failure and result.played:
         return f"VIOLATED: {result.driver} has the flaw too. It violates {result.sought}{where} in this run."
     if result.failure:
@@ -150,7 +161,7 @@ def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
         yield f"The driver does not take {listed(unknown)}. If its code has that number, give it as a parameter."
     if failure.first_repeated is not None:
         yield f"The code repeated the inputs from number {failure.first_repeated + 1} on in this way {ROUNDS} times."
-    if result.played and not result.observations:
+    if result.played and not (result.observations or failure.is_error_in_spec):
         yield "The driver reports no state, so this assumes that each step has the same effect as in the spec."
     if not result.runs:
         yield "The driver failed before its first reply. Check that it and its scheduler are installed."

@@ -50,6 +50,11 @@ class Failure:
         """False if the same inputs do not always fail."""
         return self.failed == self.attempts
 
+    @property
+    def is_error_in_spec(self) -> bool:
+        """Whether the spec enables the last step, but cannot take it, as when a value leaves its range."""
+        return self.kind is Kind.STEP and any(guard and guard.fault for guard in (self.guard, *self.alternatives))
+
 
 def explained(words: Vocabulary, run: Run, is_minimal: bool = False, attempts: int = 0, failed: int = 0) -> Failure:
     """Validate the log of a failing run with `conform`, and say what is wrong."""

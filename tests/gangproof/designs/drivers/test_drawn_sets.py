@@ -201,6 +201,12 @@ def test_an_error_in_the_spec_at_an_undeclared_zero_is_not_the_drivers():
     assert fuzz(Counter, counting, draws=0, limit=0).outcome == "violated"
 
 
+def test_the_headline_blames_the_spec_for_its_own_error():
+    for keywords in ({"limit": 0}, {"replay": gangproof.check(counting, limit=0)}):
+        text = " ".join(str(fuzz(Counter, counting, draws=0, **keywords)).split())
+        assert "the spec itself has an error: in add(), count becomes 1" in text
+
+
 def test_a_saved_value_that_the_driver_does_not_take_is_refused():
     fuzz(lambda size, quota: Right(size, quota or 9), output="run.json")
     with pytest.raises(gangproof.UserError, match="does not take quota"):

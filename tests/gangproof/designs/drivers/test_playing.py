@@ -313,3 +313,16 @@ def test_the_saved_run_of_a_flaw_passes_only_for_its_property():
 def test_the_property_of_the_counterexample_cannot_be_ignored(flaw):
     with pytest.raises(gangproof.UserError, match="quota_holds"):
         play(Flawed, flaw, ignore="quota_holds")
+
+
+def test_the_answer_has_neither_numbers_of_the_specs_steps_nor_advice_on_fairness(flaw):
+    def counted() -> Machine:
+        m = retrying()
+        m.finitely_often(actions=["fail"], name="few_failures", fairness=[m.progress()])
+        return m
+
+    assert "quota_holds is violated after pods_up(gang2):" in str(play(Flawed, flaw))
+    looping = gangproof.check(counted, only="few_failures")
+    text = str(play(Failing, looping, counted, options={"failures": 10**6}))
+    assert "fail() is taken again and again." in text
+    assert "forced" not in text
