@@ -15,8 +15,10 @@ from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_at
 from gangproof.designs.drivers.shrinking import Shrinker
 from gangproof.designs.drivers.simplifying import Failing, Simplifier
 from gangproof.designs.drivers.subject import Subject, TimeIsUp
+from gangproof.designs.drivers.vocabulary import UnknownCell
 from gangproof.designs.specs import Instance
 from gangproof.runtime.arguments import value_text
+from gangproof.runtime.errors import UsageError
 from model.conform.candidates import BudgetSpent
 from model.language import Machine
 from model.parameters.points import Point
@@ -114,8 +116,10 @@ class Drawing:
         return None
 
     def _skip(self, machine: Machine, cause: str) -> None:
-        differing = changed(machine.parameters, self._subject.machine.parameters)
-        self._skipped.append(f"with {format_values(differing)}, {cause}")
+        self._skipped.append(self._with_values(machine, cause))
+
+    def _with_values(self, machine: Machine, cause: str) -> str:
+        return f"with {format_values(changed(machine.parameters, self._subject.machine.parameters))}, {cause}"
 
     def _drawn(self) -> Iterator[tuple[Point, Machine]]:
         """Yield sets from the current space, which narrows if the driver turns out to ignore a parameter."""
@@ -136,6 +140,10 @@ class Drawing:
             search.steers = inputs >= _LEAST_TO_STEER
             try:
                 run = search.explore(inputs)
+            except UnknownCell:  # the driver may have the number of elements in its code
+                raise
+            except InputError as error:  # it has accepted the set, so a skip would hide a bad reply
+                raise UsageError(self._with_values(machine, str(error))) from None
             finally:
                 self.offered += search.offered
             if run is None:

@@ -32,6 +32,10 @@ def argument_text(value: object) -> str:
     return value if isinstance(value, str) else str(value).lower()
 
 
+class UnknownCell(InputError):
+    """The driver observes a cell that the spec lacks at these sizes."""
+
+
 class Vocabulary:
     """Raises InputError for a name that the spec lacks, which is a slip in the driver and no fault of the scheduler."""
 
@@ -129,4 +133,5 @@ class Vocabulary:
         cells = list(self.tracker.masks)
         alike = [each for each in cells if each.partition("[")[0] == name.partition("[")[0]]
         examples = alike or list({each.partition("[")[0]: each for each in cells}.values())
-        raise self._error(f"observes {name!r}, but the cells of {self.machine.name} are like {sample(examples, 12)}")
+        known = f"the cells of {self.machine.name} are like {sample(examples, 12)}"
+        raise UnknownCell(f"the driver {self._driver} observes {name!r}, but {known}", "")

@@ -108,6 +108,25 @@ def test_a_set_that_the_driver_refuses_is_left_out_and_named():
     assert "too small for me" in " ".join(str(result).split())
 
 
+def test_a_bad_reply_at_a_drawn_set_is_not_skipped():
+    class Garbling(Right):
+        def perform(self, action, gang):
+            return [("oops",)] if len(self.phase) > 2 else list(super().perform(action, gang))
+
+    with pytest.raises(gangproof.UserError, match=r"with gangs=.*'oops'"):
+        fuzz(Garbling)
+
+
+def test_a_set_that_lacks_an_observed_cell_is_skipped():
+    class TwoGangs(Right):
+        def observed(self):
+            return {} if "gang2" in self.phase else {"phase[gang2]": "NEW"}
+
+    result = fuzz(TwoGangs)
+    assert result.outcome == "passed"
+    assert "phase[gang2]" in result.draws.why_skipped
+
+
 def test_a_crash_at_the_start_of_a_drawn_set_is_a_failure():
     result = fuzz(lambda size, quota: Right(size, quota + 0 // quota))
     assert (result.outcome, result.changed) == ("violated", {"quota": 0})
