@@ -61,7 +61,7 @@ def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[P
     try:
         for run in _failures(search, follower, inputs):
             if flaw.is_shown_by(run):
-                if not (run.ending or search.counts.steps or search.counts.observations):
+                if not (run.ending or run.is_error_in_spec or _has_reported(search)):
                     return Played(len(counterexample.steps), is_silent=True), None, f"the inputs alone violate {name}"
                 return Played(len(counterexample.steps)), Shrinker.of(search, run).failure(), ""
             others.append(run)
@@ -79,6 +79,11 @@ def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[P
         return Played(len(counterexample.steps), other_failure=other_failure), None, reason
     call = call_text(counterexample.steps[parting])
     return Played(len(counterexample.steps), parting + 1, call, other_failure), None, reason
+
+
+def _has_reported(search: Search) -> bool:
+    counts = search.counts
+    return bool(counts.steps or counts.observations or counts.covered.keys() - search.words.inputs)
 
 
 def _failures(search: Search, follower: Follower, inputs: int) -> Iterator[Run]:

@@ -151,6 +151,10 @@ def retrying(retries: bool = True) -> Machine:
         def succeeds():
             return state == 3
 
+        @m.finitely_often(fairness=[])
+        def failures_stop():
+            return fail
+
     return m
 
 
@@ -210,7 +214,9 @@ class Failing:
 
 @pytest.mark.parametrize(("failures", "outcome"), [(10**6, "violated"), (20, "unknown"), (0, "unknown")])
 def test_a_loop_counts_only_if_the_code_stays_in_it(failures, outcome):
-    result = play(Failing, gangproof.check(retrying), retrying, options={"failures": failures}, output="run.json")
+    result = play(
+        Failing, gangproof.check(retrying, only="succeeds"), retrying, options={"failures": failures}, output="run.json"
+    )
     assert result.outcome == outcome
     if result.failure:
         assert len(result.failure.exchanges) == 2
@@ -305,7 +311,7 @@ def test_a_driver_that_reports_nothing_is_not_said_to_have_the_flaw():
 
 
 def test_the_saved_run_of_a_flaw_passes_only_for_its_property():
-    play(Failing, gangproof.check(retrying), retrying, options={"failures": 10**6}, output="run.json")
+    play(Failing, gangproof.check(retrying, only="succeeds"), retrying, options={"failures": 10**6}, output="run.json")
     result = gangproof.fuzz_driver(retrying, Failing, replay="run.json", options={"failures": 20})
     assert str(result).startswith("PASSED: Failing does not violate succeeds")
 
@@ -316,13 +322,8 @@ def test_the_property_of_the_counterexample_cannot_be_ignored(flaw):
 
 
 def test_the_answer_has_neither_numbers_of_the_specs_steps_nor_advice_on_fairness(flaw):
-    def counted() -> Machine:
-        m = retrying()
-        m.finitely_often(actions=["fail"], name="few_failures", fairness=[m.progress()])
-        return m
-
     assert "quota_holds is violated after pods_up(gang2):" in str(play(Flawed, flaw))
-    looping = gangproof.check(counted, only="few_failures")
-    text = str(play(Failing, looping, counted, options={"failures": 10**6}))
+    looping = gangproof.check(retrying, only="failures_stop")
+    text = str(play(Failing, looping, retrying, options={"failures": 10**6}))
     assert "fail() is taken again and again." in text
     assert "forced" not in text
