@@ -25,7 +25,7 @@ from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prosp
 from gangproof.analysis.policies import POLICY_CODES, admission_conditions
 from gangproof.analysis.samples import PoolSamples, by_pool
 from gangproof.analysis.separate_jobs import SeparateJobs
-from gangproof.analysis.slots import occupants
+from gangproof.analysis.slots import occupants, room
 from gangproof.analysis.start_status import start_status
 from gangproof.analysis.support import Support, exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
@@ -34,9 +34,9 @@ from gangproof.analysis.verification.inventory import prefixed
 from gangproof.analysis.verification.leaks import possible_leaks
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.systems import stand_in_caveats
-from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode
+from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode, Resources
+from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.reasons import MAY_EXIST, CaveatCode
-from reference.cluster.status import Lifetime
 from reference.dynamics import Event, State, Timer
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import is_held
@@ -495,12 +495,16 @@ class Outlooks:
         return Answer(Outlook.STUCK, f"Not before {advice.timeouts(known)}. {text}", False, fired)
 
     def _assumed_to_stay(self, name: str, lasting: Reason) -> str:
-        """Name the pods in the gang's way that count as services only because nothing says that they end."""
+        """Name the pods in the gang's way that are no gang's, and are not expected to finish."""
         if lasting.code is not ReasonCode.NO_NODE_FITS:
             return ""
         cluster = self._analysis.cluster
-        unknown = {pod.name for pod in cluster.foreign if pod.lifetime is Lifetime.UNKNOWN}
-        pods = [pod for pod in occupants(cluster, self._first[name].definition.task_groups) if pod in unknown]
+        staying = {pod.name for pod in cluster.foreign if not is_expected_to_finish(pod)}
+        emptied = [replace(node, occupied=Resources()) for node in cluster.nodes]
+        groups = self._first[name].definition.task_groups
+        if any(room(emptied, group) < group.min_member for group in groups):
+            return ""  # they are not the cause
+        pods = [pod for pod in occupants(cluster, groups) if pod in staying]
         return f" This assumes that {sample(pods)} will keep running." if pods else ""
 
     def _refused(self, name: str, outlook: Outlook, text: str) -> Answer:

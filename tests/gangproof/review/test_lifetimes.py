@@ -191,18 +191,18 @@ def test_a_wrong_name_for_the_default_scheduler_is_no_pass(name, tmp_path):
     assert answers(tmp_path, [node(4), group, member]) == (Verdict.UNKNOWN, Outlook.EXTERNAL)
 
 
-@pytest.mark.parametrize(("owner", "is_named"), [("", True), ("DaemonSet", False)])
-def test_a_refusal_names_the_pod_whose_end_is_unknown(tmp_path, owner, is_named):
-    blocker = pod("blocker", owner, nodeName="n1", restartPolicy="Always")
-    cluster = load(written(tmp_path / "cluster.json", [node("n1"), blocker, *GANGS["volcano"](4)])).cluster
+@pytest.mark.parametrize(("size", "is_named"), [(4, True), (5, False)])
+def test_a_refusal_names_the_pod_that_it_assumes_to_stay(tmp_path, size, is_named):
+    blocker = pod("blocker", nodeName="n1", restartPolicy="Always")
+    cluster = load(written(tmp_path / "cluster.json", [node(4), blocker, *GANGS["volcano"](size)])).cluster
     [diagnosis] = diagnose(cluster, "volcano")
     assert diagnosis.outlook is Outlook.NEVER
     assert ("blocker" in diagnosis.advice) == is_named
 
 
 def test_a_review_shows_the_fix_that_it_wrote_for_a_gang_that_only_waits(tmp_path):
-    path = written(tmp_path / "cluster.json", [node("n1"), BATCH, queue("a"), volcano_job("train", 4)])
-    answer = str(gangproof.review(path, fixes=tmp_path / "fixes"))
+    path = written(tmp_path / "cluster.json", [node(4), BATCH, queue("a"), volcano_job("train", 4)])
+    answer = str(gangproof.review_cluster(path, fixes=tmp_path / "fixes"))
     assert list((tmp_path / "fixes").glob("*.diff"))
     assert "Add 1 node" in answer
     assert "--gang" not in answer
