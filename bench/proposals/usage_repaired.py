@@ -14,7 +14,7 @@ def usage_repaired(**sizes) -> Machine:
     def entry_penalty(w) -> None:
         for t in s.Tenant:
             for r in s.Resource:
-                with when(s.owner[w, t] == 1):
+                with when(s.owner[w] == t):
                     s.consumed[t, r] = min_(s.consumed[t, r] + s.alpha * s.request[w, r], SCALE * s.quota[r])
 
     @new.auxiliary
