@@ -94,11 +94,11 @@ def replace_guard(
     return Edit(action, f"{action} with the guard {guard} replaced", change)
 
 
-def add_guard(action: str, condition: Callable[..., Operand], machine: Machine | None = None) -> Edit:
+def add_guard(action: str, condition: Callable[..., Operand], machine: Machine | None = None, name: str = "") -> Edit:
     """Adds a condition; see `Variation.add_guard`."""
 
     def change(old: Action) -> Action:
-        return replace(old, guards=(*old.guards, _condition(old, condition, machine)))
+        return replace(old, guards=(*old.guards, replace(_condition(old, condition, machine), name=name)))
 
     return Edit(action, f"{action} with one more guard", change)
 

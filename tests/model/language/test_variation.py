@@ -112,6 +112,13 @@ def test_one_operand_of_a_conjunction_is_dropped():
     assert gangproof.check(new)["values_in_range"].outcome is Outcome.VIOLATED
 
 
+def test_an_added_guard_can_have_a_name():
+    added = gangproof.vary(toy)
+    added.add_guard("take", lambda: added.state.used() < 2, name="is_light")
+    assert added.actions[0].guards[-1].name == "is_light"
+    assert len(gangproof.vary(added).drop_guard("take", "is_light").actions[0].guards) == len(toy().actions[0].guards)
+
+
 def test_guards_are_added_and_replaced_with_the_helpers_of_the_spec():
     expected = gangproof.check(toy, slots=2).coverage.distinct_states
     added, replaced = gangproof.vary(toy), gangproof.vary(toy)
