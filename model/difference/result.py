@@ -300,7 +300,7 @@ class Difference:
 
     @property
     def drawn(self) -> Difference | None:
-        """The one of the ``scopes`` that the draws have added, because the change is or may be worse there."""
+        """The one of the ``scopes`` that the draws have added, because the new spec has a fault there."""
         return next((part for part in self.scopes if part.command), None)
 
     @property

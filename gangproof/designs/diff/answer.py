@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from gangproof.designs.blocks import changes_in_force, instance_text, warning_lines
 from gangproof.designs.diff.costs import cost_table, same_costs
 from gangproof.designs.diff.edits import Edits
-from gangproof.designs.diff.headline import effect_in_scope
+from gangproof.designs.diff.headline import effect_in_scope, extent
 from gangproof.designs.diff.runs import (
     begins_with,
     failing_run,
@@ -33,10 +33,10 @@ if TYPE_CHECKING:
 def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterator[Block]:
     """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
     sides = map(_side, ("old", "new"), found.names, (found.old, found.new))
-    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_below_headline(found)])
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_below_headline(found, in_python)])
     if found.scopes and not found.draws:
         yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
-    yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "")
+    yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "", in_python=in_python)
     yield same_costs(found)
 
     healed = healed_names(found)
@@ -131,10 +131,10 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
     return f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})"
 
 
-def _below_headline(found: Diffed) -> Iterator[Block]:
+def _below_headline(found: Diffed, in_python: bool) -> Iterator[Block]:
     if found.broken_scopes:
         yield Code(f"To see it: {found.broken_scopes[0].command}")
-    yield found.extent
+    yield extent(found, in_python=in_python)
     if found.drawn is not None:
         yield Code(f"To repeat it: {found.drawn.command}")
 
@@ -151,7 +151,8 @@ def _scope(found: Difference, part: Difference) -> str:
         return ""
     if part.command:
         return f"At {format_values(part.point)}:"
-    return instance_text(f"In the scope {part.scope.name}:", part.new.changed_parameters).removesuffix(":") + "."
+    values = format_values(part.new.changed_parameters)
+    return f"In the scope {part.scope.name}, at {values}:" if values else "At the default values:"
 
 
 def _properties(found: Difference) -> Iterator[Block]:

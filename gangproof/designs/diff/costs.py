@@ -19,7 +19,9 @@ _MAX_COSTS_OF_MANY_SETS: Final = 3
 """Each also names its set, which may take several lines."""
 
 
-def cost_table(found: Diffed, among: str, sets_like: Callable[[str, MostCalls], int | None] = lambda *_: None) -> Block:
+def cost_table(
+    found: Diffed, among: str, sets_like: Callable[[str, MostCalls], int | None] = lambda *_: None, *, in_python: bool
+) -> Block:
     """The first figures that change, and the first that rises, because falling ones must not hide it.
 
     If they are the greatest changes ``among`` several sets, each names its set, and counts the ``sets_like`` it.
@@ -35,9 +37,10 @@ def cost_table(found: Diffed, among: str, sets_like: Callable[[str, MostCalls], 
             row.append(found.where(found.part_with_calls(action)) + share)
         rows.append(row)
     headings = ["in one run, at most", "before", "after", *(["where"] if among else [])]
-    caption = f"The greatest changes in {among}:" if among and rows else ""
+    caption = f"The greatest changes in {among}, each with the figures of one set:" if among and rows else ""
     others = len(costs) - len(rows)
-    more = f"... and {counted(others, 'other action')}; --json lists all" if others else ""
+    listing = "most_calls" if in_python else "--json"
+    more = f"... and {counted(others, 'other action')}; {listing} lists all" if others else ""
     return Lines([caption, Table(headings, rows), more])
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -63,6 +63,8 @@ class ChangeDrawing:
         self._names: Final = names
         self._parts: Final[dict[tuple[object, ...], Difference]] = {}
         """The plain diffs that are red or undecided, by their values."""
+        self._unhealed: Final[list[Difference]] = []
+        """The others in which both specs violate a property that no declared set shows them to."""
 
     def run(self, count: int, limits: Budget) -> Difference:
         """Return the difference in the declared sets and in up to ``count`` drawn ones."""
@@ -86,7 +88,8 @@ class ChangeDrawing:
         if counted is not None:
             parts = [self._part(counted.found)]
         else:
-            parts += itertools.islice(self._undecided(), 1)
+            parts += itertools.islice(self._with_declared_values(self._parts.values()), 1)
+            parts += self._smallest_unhealed()
         draws = Draws(
             count,
             explored=len(campaign.searched),
@@ -117,6 +120,8 @@ class ChangeDrawing:
         is_undecided = any(change.outcome is Outcome.UNKNOWN for change in selected.properties)
         if selected.violations or (is_undecided and (is_complete or not is_familiar)):
             self._parts[tuple(found.point.values())] = part
+        elif self._further_violations(part):
+            self._unhealed.append(part)
         faults = (change.new for change in selected.violations if change.new)
         marked = with_missing_actions(faults, found.machine, part.new.coverage.fired, self._search.fired)
         return replace(found, violations=marked, search=replace(found.search, is_complete=is_complete))
@@ -154,9 +159,20 @@ class ChangeDrawing:
     def _part(self, found: Found) -> Difference:
         return self._parts[tuple(found.point.values())]
 
-    def _undecided(self) -> Iterator[Difference]:
+    def _further_violations(self, part: Difference) -> set[str]:
+        return set(self._selected(part).still_violated) - set(self._declared.still_violated)
+
+    def _smallest_unhealed(self) -> Iterator[Difference]:
+        """Yield a set for each such property, so that the answer does not say that it holds."""
+        shown: set[str] = set()
+        for part in sorted(self._with_declared_values(self._unhealed), key=lambda p: p.new.coverage.distinct_states):
+            if further := self._further_violations(part) - shown:
+                shown |= further
+                yield part
+
+    def _with_declared_values(self, parts: Iterable[Difference]) -> Iterator[Difference]:
         """Yield those without an undeclared value, such as a 0."""
-        for part in self._parts.values():
+        for part in parts:
             if not self._search.space.undeclared({**self._search.space.given, **part.point}):
                 yield part
 

@@ -20,7 +20,7 @@ def label(found: Difference) -> str:
     """The first word of the headline. HOLDS would mislead while the new spec violates a property."""
     if found.outcome is Outcome.HOLDS and found.still_violated:
         has_healed = any(not found[name].has_lost_a_trigger for name in found.healed)
-        return "BETTER" if found.better or has_healed else "NO WORSE"
+        return "BETTER" if found.better or has_healed or _healed_in_some_sets(found) else "NO WORSE"
     is_only_worse = found.worse and len(found.worse) == len(found.violations)
     return "WORSE" if is_only_worse else found.outcome.name
 
@@ -28,7 +28,7 @@ def label(found: Difference) -> str:
 def reason(found: Difference) -> str:
     """The outcome's reason in one line, and what makes it mean less."""
     sentences = [with_assumption(finding(found, list(_gains(found))), found)]
-    if (drawn := found.drawn) is not None:
+    if (drawn := found.drawn) is not None and drawn.outcome in (Outcome.VIOLATED, Outcome.UNKNOWN):
         rejected = ", which only the old spec rejects" if drawn.is_newly_accepted else ""
         sentences[0] = f"{where(drawn)}{rejected}, {sentences[0]}"
     if found.draws and found.draws.undeclared:
@@ -124,6 +124,12 @@ def _gains(found: Difference) -> Iterator[str]:
     partly = [c.name for c in found.properties if c.failures and c.failures.removed and c.name not in found.better]
     wholly = [name for name in found.healed if name not in hollow]
     yield from _listed({"healed": wholly, f"healed {HOLLOW}": hollow, "healed in some runs": partly})
+    yield from _listed({"healed in some sets": _healed_in_some_sets(found)})
+
+
+def _healed_in_some_sets(found: Difference) -> list[str]:
+    healed = {name for part in found.scopes for name in part.healed if not part[name].has_lost_a_trigger}
+    return [name for name in found.still_violated if name in healed and not found[name].is_redefined]
 
 
 def _budget(found: Difference) -> str | None:
@@ -147,7 +153,7 @@ def where(part: Difference) -> str:
     return f"in the scope {part.scope.name}" if part.scope else ""
 
 
-def extent(found: Difference) -> str:
+def extent(found: Difference, *, in_python: bool) -> str:
     """A sentence on the sets that were drawn, or if it holds at one set of sizes although there are others."""
     if found.draws is not None and found.outcome is Outcome.VIOLATED:
         return "" if found.drawn is None else "The draws have found that set."
@@ -155,10 +161,11 @@ def extent(found: Difference) -> str:
         return _extent_of_draws(found, found.draws)
     if found.scopes or found.outcome is not Outcome.HOLDS:
         return ""
+    scopes, draws = ("scopes=True", "draws=100") if in_python else ("--scopes", "--draws 100")
     if others := len(found.machines[1].scopes):
-        return f"This covers one set of sizes; --scopes also compares {others} other scope{'s' * (others > 1)}."
+        return f"This covers one set of sizes; {scopes} also compares {others} other scope{'s' * (others > 1)}."
     can_draw = found.scope is None and found.refines is None and any(map(is_size, found.new.parameters.values()))
-    return "This covers one set of sizes; --draws 100 also tries others." if can_draw else ""
+    return f"This covers one set of sizes; {draws} also tries others." if can_draw else ""
 
 
 def _extent_of_draws(found: Difference, draws: Draws) -> str:

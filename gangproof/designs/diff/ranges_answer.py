@@ -10,7 +10,7 @@ from gangproof.designs.diff.answer import advice_on_doubt, healed_names, notes, 
 from gangproof.designs.diff.costs import cost_table
 from gangproof.designs.diff.edits import Edits
 from gangproof.designs.diff.ranges_counts import cost_in_sound_sets, property_table
-from gangproof.designs.diff.ranges_headline import lead_in, remarks
+from gangproof.designs.diff.ranges_headline import extent, lead_in, remarks
 from gangproof.designs.diff.runs import failing_run, healed_briefly
 from gangproof.output.document import Block, Code, Headline, Lines, Section, Table
 from gangproof.output.text import WIDTH
@@ -34,10 +34,10 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None, *, in_python: bool) 
         with_subject(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}", verdict.about)
         for side, spec, verdict in zip(("old", "new"), found.names, (found.old, found.new), strict=True)
     )
-    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), found.extent])
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), extent(found)])
     yield Table(*property_table(found.ranges))
     yield Lines(remarks(found, in_python=in_python))
-    yield cost_table(found, _costed_sets(found.ranges), found.ranges.sets_like)
+    yield cost_table(found, _costed_sets(found.ranges), found.ranges.sets_like, in_python=in_python)
     yield Lines([" ".join(cost_in_sound_sets(found.ranges))])
     yield _healed(found)
     if name := shown or found.leading_name:

@@ -46,11 +46,6 @@ class Diffed(Answer, Difference):
         """The rest of the headline."""
         return headline.reason(self)
 
-    @property
-    def extent(self) -> str:
-        """A sentence on the sets that were compared, if they need one."""
-        return headline.extent(self)
-
     def where(self, part: Difference) -> str:
         """Name one of the ``scopes``, as in "in the scope tight" or "at quota=2". Without scopes, this is empty."""
         return headline.where(part)
@@ -93,10 +88,6 @@ class DiffedInRanges(Diffed, DifferenceInRanges):
     @property
     def reason(self) -> str:
         return ranges_headline.reason(self)
-
-    @property
-    def extent(self) -> str:
-        return ranges_headline.extent(self)
 
     def where(self, part: Difference) -> str:
         return ranges_headline.where(self, part)

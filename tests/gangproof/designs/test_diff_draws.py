@@ -86,6 +86,31 @@ def test_a_fault_that_the_old_spec_has_too_is_no_finding():
     assert (found.outcome, found.draws.explored > 3) == (Outcome.HOLDS, True)
 
 
+def test_the_headline_names_what_both_specs_violate_only_at_a_drawn_set():
+    found = gangproof.diff(unlimited, one_too_many, quota=2, draws=10)
+    assert (found.exit_status, found.label, found.still_violated) == (0, "NO WORSE", ("within_quota",))
+    assert found.reason.startswith("still violated: within_quota")
+    assert "jobs=3" in found.drawn.command
+
+
+def test_a_repair_that_works_only_at_the_declared_sizes_has_not_healed():
+    def old(jobs: int = 2):
+        return unlimited(jobs=jobs, quota=1)
+
+    def new(jobs: int = 2):
+        return pool(jobs, quota=1) if jobs <= 2 else old(jobs)
+
+    found = gangproof.diff(old, new, draws=10)
+    assert (found.exit_status, found.label, found.healed) == (0, "BETTER", ())
+    assert found.reason.startswith("healed in some sets: within_quota; still violated: within_quota")
+
+
+def test_a_notebook_names_the_argument_and_the_terminal_the_option():
+    found = gangproof.diff(pool, pool, quota=1)
+    assert "draws=100 also" in found._repr_html_()
+    assert "--draws 100 also" in str(found)
+
+
 def test_an_assumption_leaves_out_the_faulty_sets_and_may_exclude_the_defaults():
     found = gangproof.diff(pool, unlimited, draws=10, assume="jobs < quota")
     assert (found.outcome, found.assumption, found.draws.explored > 0) == (Outcome.HOLDS, "jobs < quota", True)
@@ -100,7 +125,7 @@ def test_a_limit_gives_unknown():
     [
         (pool, {"quota": gangproof.Between(1, 2)}, "range"),
         (pool, {"refines": True}, "refines"),
-        (pool, {"draws": 0}, "at least 1"),
+        (pool, {"draws": -1}, "at least 0"),
         (pool(), {}, "`draws`"),
     ],
 )
