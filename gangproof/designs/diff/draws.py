@@ -1,15 +1,14 @@
 """``diff --draws``: seeks a set of other sizes and values at which the change makes something worse.
 
 It is the campaign of ``check --draws`` on the new spec, with another judge. A violation at a drawn set is a fault only
-if a plain diff of that set says so. A new spec that violates nothing there needs no diff, so green draws cost no more
-than those of `check`.
+if a plain diff of that set says so. A new spec that violates and restates nothing there needs no diff.
 """
 
 from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -21,6 +20,7 @@ from gangproof.designs.spec_functions import base_of
 from gangproof.designs.specs import Instance
 from gangproof.runtime.deadline import OutOfTime
 from model.difference import Difference
+from model.difference.declarations import redefined_properties
 from model.difference.over_ranges.plain import COST_TO_COMPARE, Compare
 from model.difference.result import DRAWN
 from model.difference.scopes import uncompared
@@ -37,6 +37,7 @@ from model.parameters.ranges.one_set import Rejection, charge, search_set
 from model.results.drawn import Draws, UndeclaredViolation
 from model.results.main_properties import main_properties
 from model.results.verdict import Outcome
+from model.results.wording import format_values
 from specs._support.building import builder
 
 _MAX_STATES: Final = 50_000
@@ -76,14 +77,14 @@ class ChangeDrawing:
                 self._instance, main.new.coverage.fired, limits.deadline, limits.tell, fixed, judge
             )
         except OutOfTime as why:
-            return replace(summary_of([*self._declared.scopes, self._unfinished(why)]), draws=Draws(count))
+            return replace(summary_of([*self._declared.scopes, self._unfinished(str(why), {})]), draws=Draws(count))
         leading = main_properties(main.machines[1], self._names)
         campaign = Campaign(self._search, None, leading, count, may_open=lambda: keeps_no_state(self._instance))
         parts = []
         try:
             campaign.run()
         except OutOfTime as why:
-            parts.append(self._unfinished(why))
+            parts.append(self._unfinished(str(why), {}))
         counted, others = campaign.faults()
         if counted is not None:
             parts = [self._part(counted.found)]
@@ -107,13 +108,20 @@ class ChangeDrawing:
         declared = self._declared
         left_out = {change.name for change in self._selected(declared).left_out}
         violated = set(found.violated) - left_out
-        # The search of the new spec has not checked the old statement of a property.
-        if not violated and not any(change.is_redefined for change in declared.properties):
+        point = {**self._instance.values, **found.search.parameters}
+        is_variation = len(self._sides) == 1
+        old = base_of(found.machine) if is_variation else _machine_of(self._sides[0].at(point), self._search.budget)
+        # The search of the new spec has not checked the old statement of a property, which may differ only at this set.
+        if not violated and not (isinstance(old, Machine) and redefined_properties(old, found.machine)):
             return replace(found, violations=())
         is_familiar = violated <= set(declared.still_violated)
         most = _MAX_STATES if is_familiar else _MAX_STATES_AT_A_FAULT
-        part = self._compared(found, replace(limits, max_states=min(most, limits.max_states or most)))
-        if part is None:
+        limits = replace(limits, max_states=min(most, limits.max_states or most))
+        if (part := self._compared(old, found.machine, point, limits)) is None:
+            if isinstance(old, Failure) and not is_familiar:
+                names, values = ", ".join(sorted(violated)), format_values(found.search.parameters)
+                why = f"the new spec violates {names} at {values}, where the old one cannot be built: {old.error}"
+                self._parts[tuple(found.point.values())] = self._unfinished(why, found.search.parameters)
             return replace(found, violations=(), search=replace(found.search, states=0))
         selected = self._selected(part)
         is_complete = part.old.coverage.complete and part.new.coverage.complete
@@ -126,12 +134,10 @@ class ChangeDrawing:
         marked = with_missing_actions(faults, found.machine, part.new.coverage.fired, self._search.fired)
         return replace(found, violations=marked, search=replace(found.search, is_complete=is_complete))
 
-    def _compared(self, found: Found, limits: Budget) -> Difference | None:
+    def _compared(
+        self, old: Machine | Failure | None, new: Machine, point: Mapping[str, object], limits: Budget
+    ) -> Difference | None:
         """The plain diff at a drawn set. None if the old spec fails there, or the new one has no initial state."""
-        point = {**self._instance.values, **found.search.parameters}
-        sides = [side.at(point) for side in self._sides]
-        new, budget = found.machine, self._search.budget
-        old = base_of(new) if len(sides) == 1 else _machine_of(sides[0], budget)
         if old is None or (isinstance(old, Failure) and (old.is_crash or old.is_refusal)):
             return None
         part = None if isinstance(old, Failure) else self._difference(old, new, limits)
@@ -139,6 +145,7 @@ class ChangeDrawing:
             part = as_newly_accepted(alone)
         if part is None:
             return None
+        sides = [side.at(point) for side in self._sides]
         command = diff_command(sides, self._names, is_new_alone=part.is_newly_accepted)
         drawn = {name: value for name, value in point.items() if name not in self._sides[-1].given}
         return replace(part, scope=Scope(DRAWN, "The simplest set found with this fault.", drawn), command=command)
@@ -181,9 +188,9 @@ class ChangeDrawing:
         command = self._part(fault.found).command
         return UndeclaredViolation(properties, fault.found.search.parameters, command, needs=tuple(fault.undeclared))
 
-    def _unfinished(self, why: OutOfTime) -> Difference:
-        rest = uncompared(*self._declared.machines, str(why), is_refinement=False)
-        return replace(rest, scope=Scope(DRAWN, "The draws that were not made.", {}))
+    def _unfinished(self, why: str, point: Mapping[str, object]) -> Difference:
+        rest = uncompared(*self._declared.machines, why, is_refinement=False)
+        return replace(rest, scope=Scope(DRAWN, "The draws that were not compared.", point))
 
 
 def _machine_of(side: Side, budget: Budget) -> Machine | Failure:

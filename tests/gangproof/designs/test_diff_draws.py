@@ -105,6 +105,30 @@ def test_a_repair_that_works_only_at_the_declared_sizes_has_not_healed():
     assert found.reason.startswith("healed in some sets: within_quota; still violated: within_quota")
 
 
+def test_a_statement_that_is_weaker_only_at_other_sizes_is_checked_as_it_was():
+    def generous(jobs: int = 3, quota: int = 2):
+        new, limit = unlimited(jobs=jobs, quota=quota).remove("within_quota"), quota + max(0, jobs - 3)
+        new.add_guard("start", lambda: new.state.used() < limit)
+
+        @new.always
+        def within_quota():
+            return new.state.used() <= limit
+
+        return new
+
+    assert gangproof.diff(generous, generous, draws=20)
+    assert gangproof.diff(lambda jobs=3, quota=2: pool(jobs, quota), generous, draws=20).broke == ("within_quota",)
+
+
+def test_a_fault_at_a_set_where_the_old_spec_crashes_is_undecided():
+    def brittle(jobs: int = 2):
+        return pool(jobs, quota=[2, 2, 2][jobs])
+
+    found = gangproof.diff(brittle, lambda jobs=2: unlimited(jobs=jobs), draws=10)
+    assert found.outcome is Outcome.UNKNOWN
+    assert "the new spec violates within_quota at jobs=" in found.reason
+
+
 def test_a_notebook_names_the_argument_and_the_terminal_the_option():
     found = gangproof.diff(pool, pool, quota=1)
     assert "draws=100 also" in found._repr_html_()
