@@ -8,9 +8,9 @@ from model.difference import difference
 from model.language import min_
 from model.results.verdict import Outcome
 from tests.helpers.model.breadth_first import explore
+from tests.helpers.model.changed_tables import ACTIONS, STATES, changed_tables
 from tests.helpers.samples import example_count
 from tests.helpers.specs import max_apps, spark_queue
-from tests.model.difference.tables import ACTIONS, STATES, changed_tables
 
 
 def test_the_action_that_closes_a_loop_leads():

@@ -10,8 +10,8 @@ import gangproof
 from model.difference import difference, sides
 from model.semantics import Semantics
 from model.strategies import machines
+from tests.helpers.model.changed_tables import changed_tables
 from tests.helpers.samples import example_count
-from tests.model.difference.tables import changed_tables
 
 
 def steps_of(semantics, state):

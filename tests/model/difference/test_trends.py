@@ -15,9 +15,9 @@ from model.language import Machine, among, choose, require, weak
 from model.results.verdict import Outcome
 from model.semantics import Semantics
 from model.semantics.liveness import refutes
+from tests.helpers.model.changed_tables import ACTIONS, STATES, Table, changed_tables
 from tests.helpers.samples import example_count
 from tests.helpers.specs import max_apps, spark_queue
-from tests.model.difference.tables import ACTIONS, STATES, Table, changed_tables
 
 NO_WORSE = (Trend.SAME, Trend.BETTER)
 examples = settings(max_examples=example_count(25, full=400), deadline=None)
