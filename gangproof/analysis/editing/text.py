@@ -76,7 +76,7 @@ class _Dumper(yaml.SafeDumper):
     def represent_data(self, data: Any) -> yaml.Node:
         if isinstance(data, str) and "\n" in data:
             return self.represent_scalar("tag:yaml.org,2002:str", data, "|")
-        return super().represent_data(float(data) if isinstance(data, Decimal) else data)
+        return super().represent_data(float(data) if isinstance(data, Decimal) else data)  # float: YAML has no decimals
 
 
 class _Writer:

@@ -69,7 +69,8 @@ def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None) -> 
     if runs.trace is None or runs.parting is None:
         yield f"{runs.summary}."
     elif shown is not None and begins_with(shown, runs.trace):
-        yield f"{runs.summary}. The run above begins with {'it' if _is_prefix(shown, runs.trace) else 'these calls'}."
+        how = "the same steps" if _is_prefix(shown, runs.trace) else "the same calls, but with other effects"
+        yield f"{runs.summary}. The run above begins with {how}."
     else:
         yield f"{runs.summary}:"
         yield _drawn(part, runs.trace, runs.side, runs.summary)

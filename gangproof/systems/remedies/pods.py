@@ -41,7 +41,7 @@ def closest(name: str, known: Sequence[str]) -> str:
 
 def intended(name: str, known: Sequence[str]) -> str:
     """Return the known name of which ``name`` is probably a misspelling, or ""."""
-    return next(iter(difflib.get_close_matches(name, known, 1, 0.8)), "")
+    return next(iter(difflib.get_close_matches(name, known, 1, 0.8)), "")  # float: a similarity of names
 
 
 def toleration(taint: Taint) -> dict[str, str]:
