@@ -3,3 +3,6 @@
 `boundaries` draws the clusters of ``fuzz --policy``, and `histories` its traces of jobs. `small` lists all tiny
 clusters, and `contended` draws gangs that compete for room.
 """
+
+GPU = "nvidia.com/gpu"
+"""The third resource, which some nodes lack."""

@@ -24,8 +24,8 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
+from reference.strategies import GPU
 
-GPU = "nvidia.com/gpu"
 _LEAVES: Final = st.sampled_from(("root.a", "root.team.b", "root.team.c"))
 _CAPACITIES: Final = st.fixed_dictionaries(
     {VCORE: st.integers(6, 12), MEMORY: st.integers(6, 12), GPU: st.integers(0, 3), PODS: st.sampled_from((9, 9, 3))}

@@ -118,7 +118,7 @@ def unlimited():
 def test_a_counterexample_has_its_sentence_then_its_picture_then_its_formula(unlimited, result):
     html = result(unlimited)._repr_html_()
     assert html.index("The queue never exceeds its quota.") < html.index("<img") < html.index("total() = 4")
-    assert len(re.findall("violates|is violated", html)) == 1
+    assert len(re.findall(r"violates|is violated|breaks it", html)) == 1
 
 
 def test_printed_results_have_short_lines_and_the_steps(unlimited):
@@ -134,7 +134,8 @@ def test_printed_results_have_short_lines_and_the_steps(unlimited):
 def test_the_view_of_a_proof_for_any_size_says_what_is_open_and_what_is_fixed():
     proof = gangproof.prove("gang", any_size=True, only=["quota_never_exceeded"], quota=2)
     html = proof._repr_html_()
-    assert all(part in html.partition("</p>")[0] for part in ('class="tag holds"', "apps", "nodes"))
+    headline = html.partition('class="lead"')[2].partition("</p>")[0]
+    assert all(part in headline for part in ('class="tag holds"', "apps", "nodes"))
     assert "<td>quota_never_exceeded</td>" in html
     assert "quota=2" in html
     assert max(map(len, str(proof).splitlines())) <= 80

@@ -32,9 +32,9 @@ from reference.cluster import (
 )
 from reference.cluster.features import Feature
 from reference.cluster.status import remainder, required_pods
+from reference.strategies import GPU
 from reference.strategies.boundaries.nodes import draw_constraints
 from reference.strategies.boundaries.shape import FPGA, HOST, LEVELS, UNITS, USERS, Aspect, Shape
-from tests.helpers.reference.strategies import GPU
 
 _MAX_PODS: Final = 300
 _SELECTORS: Final = (

@@ -21,8 +21,8 @@ from reference.cluster import (
 )
 from reference.cluster.features import Feature
 from reference.cluster.node import CORDON
+from reference.strategies import GPU
 from reference.strategies.boundaries.shape import FPGA, HOST, UNITS, Aspect, Shape
-from tests.helpers.reference.strategies import GPU
 
 _VALUES: Final = {"zone": ("a", "b"), "rack": ("1", "2", "10"), "disk": ("ssd", "hdd", "")}
 _LABELLED: Final = (

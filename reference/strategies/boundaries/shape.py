@@ -9,7 +9,7 @@ from typing import Final, TypeVar
 
 from reference.cluster import MEMORY, PODS, VCORE, User
 from reference.cluster.features import Feature
-from tests.helpers.reference.strategies import GPU
+from reference.strategies import GPU
 
 T = TypeVar("T")
 

@@ -12,6 +12,7 @@ from model.language.terms.types import BOOL
 from model.parameters.smt.terms import ONE, TRUE, ZERO, minus, no, replaced, same
 from model.results.argument import Deduction, Disabling, Naming, Order, Settling, Stopping
 from model.semantics import Semantics, liveness
+from tests.helpers.model.breadth_first import components, fair_states
 from tests.helpers.model.stuck_specs import compiled
 
 _TEMPLATE = """
@@ -98,8 +99,8 @@ def _loop(machine: Machine, rng: random.Random) -> Loop | None:
     waiting = [(*cells, 0) for cells in itertools.product(range(2), repeat=4)]
     moves = {state: liveness.moves(semantics, state) for state in waiting}
     demands = liveness.demands(machine, semantics.instances, machine.properties[0].fairness)
-    fair = liveness.fair_states(set(rng.sample(waiting, 12)), moves, demands)
-    loops = sorted(sorted(states) for states in liveness.components(fair, moves) if len(states) > 1)
+    fair = fair_states(set(rng.sample(waiting, 12)), moves, demands)
+    loops = sorted(sorted(states) for states in components(fair, moves) if len(states) > 1)
     if not loops:
         return None
     states = rng.choice(loops)

@@ -41,9 +41,7 @@ from reference.cluster import (
     Toleration,
     total,
 )
-
-GPU = "nvidia.com/gpu"
-"""The third resource, which some nodes lack."""
+from reference.strategies import GPU
 
 _ZONES = ("a", "b")
 _TAINT = Taint("dedicated", "gang", TaintEffect.NO_SCHEDULE)

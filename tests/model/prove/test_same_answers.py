@@ -63,8 +63,8 @@ def test_a_second_proof_for_any_size_asks_the_same(monkeypatch: pytest.MonkeyPat
         asked.append(hashlib.sha256(text.encode()).hexdigest())
         return ask(solver, deadline, assumptions)
 
-    for module in ("any_size.logic.obligations", "solving"):
-        monkeypatch.setattr(f"model.prove.{module}.ask", listen)
+    for module in ("prove.any_size.logic.obligations", "parameters.smt.solving"):
+        monkeypatch.setattr(f"model.{module}.ask", listen)
 
     def answer() -> tuple[list[object], list[str]]:
         asked.clear()
