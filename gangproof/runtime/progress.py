@@ -62,8 +62,7 @@ def shows_progress(describe: Callable[..., Status] | None = None) -> Callable[[C
     """
 
     def decorate(function: Callable[P, R]) -> Callable[P, R]:
-        @functools.wraps(function)
-        def call(*arguments: P.args, **keywords: P.kwargs) -> R:
+        def run(*arguments: P.args, **keywords: P.kwargs) -> R:
             if _BAR.get() or keywords.get("progress") is not None or _display() is None:
                 with interruptible(function.__name__):
                     return function(*arguments, **keywords)
@@ -71,6 +70,11 @@ def shows_progress(describe: Callable[..., Status] | None = None) -> Callable[[C
                 if describe is not None:
                     keywords["progress"] = lambda *progress: bar.update(describe(*progress))
                 return function(*arguments, **keywords)
+
+        @functools.wraps(function)
+        def call(*arguments: P.args, **keywords: P.kwargs) -> R:
+            # An interrupt can skip the reset of a context variable, which must not reach later calls.
+            return contextvars.copy_context().run(run, *arguments, **keywords)
 
         return call
 

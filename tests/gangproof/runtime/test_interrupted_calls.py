@@ -1,5 +1,6 @@
 """In a script, an interrupt always ends a call, and keeps what a proof has established."""
 
+import contextvars
 import gc
 import io
 import pickle
@@ -92,3 +93,15 @@ def test_a_second_interrupt_does_not_wait_for_the_answer():
     with pytest.raises(KeyboardInterrupt) as raised:
         gangproof.prove(admission.design, any_size=True, progress=interrupt_twice)
     assert not hasattr(raised.value, "__notes__")
+
+
+def test_an_interrupt_in_a_clean_up_does_not_reach_later_calls():
+    unreset = contextvars.ContextVar("unreset", default=False)
+
+    def interrupted():
+        unreset.set(True)
+        raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        gangproof.check(interrupted)
+    assert not unreset.get()
