@@ -65,10 +65,14 @@ def test_other_work_without_memory_says_so(tmp_path: Path, command: str) -> None
 )
 def test_a_full_disk_is_named_and_old_files_stay(folder: Path, command: str) -> None:
     (folder / "jobs.json").write_text('{"gangproof": "simulation/v1", "generator": {"jobs": 20}}')
-    status, _, err = finish(start(folder, f"{FULL}; trap 'cp -r full after' EXIT; $GP {command}", mounts=True))
+    if "full/old" in command:  # only an earlier output may be replaced
+        finish(start(folder, f"$GP {command.replace('full/old', 'earlier')}"))
+    script = f"truncate -s 4096 earlier; {FULL}; cat earlier > full/old; trap 'cp -r full after' EXIT; $GP {command}"
+    status, _, err = finish(start(folder, script, mounts=True))
     assert status == 2
     assert all(words in err.splitlines()[-1] for words in ("full/", "No space left")), err
-    assert {p.name: p.read_bytes() for p in (folder / "after").iterdir() if p.name != "results"} == {"old": bytes(4096)}
+    after = {p.name: p.read_bytes() for p in (folder / "after").iterdir() if p.name != "results"}
+    assert after == {"old": (folder / "earlier").read_bytes()}
 
 
 @pytest.mark.extended(cases=1)

@@ -54,8 +54,9 @@ def jobs(max_states: int) -> Iterator[Job]:
 
 
 def ranking_plot() -> str:
-    benchmark = runpy.run_path(str(ROOT / "bench" / "ranking.py"))
-    return dot_plot(gangproof.rank(benchmark["EXAMPLE"], benchmark["POLICIES"]))
+    schedulers = ("kubernetes", "kubernetes:config=+pack", "volcano", "yunikorn-current")
+    heuristics = ("first-fit", "best-fit", "best-fit-by-size", "fgd")
+    return dot_plot(gangproof.rank(ROOT / "examples" / "eight-shapes", (*schedulers, *heuristics)))
 
 
 def refresh(file: Path, renew: Callable[[str], str]) -> bool:

@@ -115,7 +115,7 @@ def machines(seeds):
 )
 def test_the_explorer_and_the_explanations_agree(seeds):
     found = list(machines(seeds))
-    assert len(set(map(digest, found))) == len({str(listing(each)) for each in found}) == len(found)
+    assert len(set(map(digest, found))) == len({listing(each).text() for each in found}) == len(found)
     for machine in found:
         assert set(map(tuple, Exploration(machine).states.tolist())) == set(breadth_first.explore(machine).distance)
         run = Run.start(machine)
