@@ -6,7 +6,7 @@
 #   check            Run what CI runs: lint, test and test-extended, in about 35 minutes
 #   test-extended    Run the costlier tests that every change must pass
 #   test-external    Test with real programs; ONLY=peers selects one of those in CONTRIBUTING.md
-#   test-release     Run all tests, in about three hours; after an interruption, go on with the parts that have not passed
+#   test-release     Run all tests, in one to three hours; after an interruption, go on with the parts that have not passed
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   coverage         Run the tests that need no other program, and check their coverage
 #   lint             Run ruff, our own rule on loops, the layers of imports, and mypy
