@@ -1,6 +1,5 @@
 """The budget of the tests that run real schedulers. The scheduled workflow raises it, and chooses another seed."""
 
-import json
 import os
 import sys
 from pathlib import Path
@@ -23,6 +22,5 @@ def program_options(name):
 
 
 def replayed(spec, driver, program, run, **keywords):
-    """Replay a saved run with its own parameters."""
-    parameters = json.loads(run.read_text(encoding="utf-8"))["parameters"]
-    return gangproof.fuzz_driver(spec, driver, replay=run, options=program_options(program), **parameters, **keywords)
+    """Replay a saved run at the parameters that it stores."""
+    return gangproof.fuzz_driver(spec, driver, replay=run, options=program_options(program), **keywords)
