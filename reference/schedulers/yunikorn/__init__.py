@@ -4,7 +4,7 @@ The core has one method per event, so tests can drive it with random events and 
 `batch` is a loop over the same core.
 """
 
-from reference.schedulers.yunikorn.core import Core
-from reference.schedulers.yunikorn.events import Event, EventName
+import lazy_loader
 
-__all__ = ["Core", "Event", "EventName"]
+# On first use, because `current`, which most runs use, needs neither.
+__getattr__, __dir__, __all__ = lazy_loader.attach(__name__, submod_attrs={"core": ["Core"], "events": ["EventName"]})

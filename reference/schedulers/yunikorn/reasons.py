@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections import Counter
+from typing import TYPE_CHECKING
 
 from reference.cluster import Application, SortPolicy
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.framework.reasons import node_count, pod_of, reworded
-from reference.schedulers.yunikorn import cycle
-from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.queues import Shortage
-from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
+
+if TYPE_CHECKING:
+    from reference.schedulers.yunikorn.partition_state import PartitionState
+    from reference.schedulers.yunikorn.state import TrackedApplication
 
 
 def why_rejected(core: PartitionState, application: Application) -> Reason | None:
@@ -34,6 +36,9 @@ def why_timed_out(core: PartitionState, app: TrackedApplication) -> Reason:
 
 def why_pending(core: PartitionState, app: TrackedApplication) -> Reason:
     """Return why a live application cannot proceed."""
+    from reference.schedulers.yunikorn import cycle  # `current` shares this module, but not the original core
+    from reference.schedulers.yunikorn.state import ApplicationState
+
     if app.state is ApplicationState.NEW:
         return Reason("it has requested no placeholders")
     ahead = cycle.ahead_of(core, app)

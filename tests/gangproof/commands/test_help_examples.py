@@ -55,6 +55,7 @@ def test_examples_run_in_order(
     pod = "{restartPolicy: Never, containers: [{name: c, resources: {requests: {cpu: 1}}}]}"
     job = f"{{apiVersion: batch/v1, kind: Job, metadata: {{name: new}}, spec: {{template: {{spec: {pod}}}}}}}"
     Path("job.yaml").write_text(job)  # the user's own manifest
+    assert run(["check", "yunikorn", "apps=3", "--max-states=1000", "--checkpoint=old.checkpoint"]) == 3
     for name in COMMANDS:
         if name != "snapshot":  # needs a cluster; the bundled example stands in for its output
             for each in examples(name, capsys):
