@@ -67,7 +67,7 @@ class Answer:
         from gangproof.output.html import to_html
 
         blocks = as_view(self)
-        return {"text/html": to_html(blocks), "text/plain": to_text(blocks)}
+        return {"text/html": to_html(blocks), "text/plain": to_text(blocks) or str(self)}  # it may be only a figure
 
     def _repr_html_(self) -> str:
         return self._repr_mimebundle_()["text/html"]
