@@ -107,6 +107,11 @@ class Outlooks:
         samples = self._samples(pending, waiting)
         return Prospects(placement, tuple(pending), caveats, analysis.first_cycle, self._budget.timed_out, samples)
 
+    def without_outlook(self, name: str) -> Diagnosis:
+        """Diagnose a gang that does not start now, without the search for whether it starts later."""
+        found = self._diagnosis(name, self._cause(name), Answer(Outlook.UNKNOWN, ""))
+        return _with_status(self._support, found, self._analysis.victim_races.get(name, ""))
+
     def _samples(self, pending: Sequence[Diagnosis], waiting: Collection[str]) -> tuple[PoolSamples, ...]:
         if not (names := {each.gang for each in pending if each.likely or each.depends_on_order}.intersection(waiting)):
             return ()

@@ -17,6 +17,7 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.work import identity
 from gangproof.analysis.inquiry import investigate
 from gangproof.analysis.opening import starts_in
+from gangproof.analysis.outlooks import Outlooks
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -164,6 +165,13 @@ class Forecast:
         if gang not in self._single:
             self._single[gang] = next(iter(self._prospects([gang]).pending), None)
         return self._single[gang]
+
+    def pending_now(self, gang: str) -> Diagnosis | None:
+        """Return why a gang does not start now, but not its outlook. None if it starts in the likeliest order."""
+        first = self.analysis.model.snapshot.gangs.get(gang)
+        if first is None or not first.lacks_pods or starts_in(self.analysis.model, self.present, gang):
+            return None
+        return Outlooks(self.analysis, self._seconds).without_outlook(gang)
 
     @cached_property
     def starting(self) -> set[str]:

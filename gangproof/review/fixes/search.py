@@ -26,6 +26,7 @@ from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.fixes.sizes import first_sizes, smallest
 from gangproof.review.fixes.trials import Goal, Obstacle, Trial, Trials
 from gangproof.systems.remedies.scope import Scope
+from gangproof.systems.remedies.setting import Change
 from reference.errors import InputError
 
 MAX_ALTERNATIVES: Final = 3
@@ -35,6 +36,11 @@ _GRACE: Final = 0.1
 """The share of the time limit by which the last trial may exceed it."""
 _WORK_FOR_WAITING: Final = 2_000
 """In a large cluster without problems, the nodes and pods of all trials for gangs that only wait."""
+_WORK_FOR_ALTERNATIVES: Final = 500
+"""The limit on the number of gangs that only wait, times the size of the cluster. Above it, each gets one fix.
+
+Alternatives for the first few gangs would use up the time, and leave the others without a fix.
+"""
 
 
 def fixes_of(
@@ -76,16 +82,20 @@ def fixes_of(
         problems.append(search.solve(goal))
     if not (quick or skip_waiting):
         trials.deadline = deadline
+        waiting = list(waiting_goals(before, {goal.gang for goal in goals}))
         if not trials.is_small:
             search, trials.allowed = _Search(trials, quick, cutoff), 0 if goals else _WORK_FOR_WAITING // trials.size
-        for goal in waiting_goals(before, {goal.gang for goal in goals}):
+        elif len(waiting) * trials.size > _WORK_FOR_ALTERNATIVES:
+            search = _Search(trials, quick=True, cutoff=cutoff)
+            waiting = [replace(goal, is_one_of_many=True) for goal in waiting]
+        for goal in waiting:
             is_unknown = before.diagnoses[goal.gang].outlook is Outlook.UNKNOWN
             problems.append(replace(search.solve(goal), is_outlook_unknown=is_unknown))
     return Fixes(tuple(problems), trials.base, quick)
 
 
-def _in_words(values: Values) -> str:
-    first, *others = changes_of(values)
+def _in_words(changes: Sequence[Change]) -> str:
+    first, *others = changes
     return f"{first.text}, with related changes" if others else first.text
 
 
@@ -157,7 +167,7 @@ class _Search:
         try:
             with interrupted_at(self._cutoff):
                 for variants in self._resolving(goal, first, rejected):
-                    for fix in self._fixes(goal, variants):
+                    for fix in self._fixes(goal, variants, rejected):
                         found.setdefault(frozenset(fix.changes), fix)
                     if self._is_enough(found.values(), first.scope):
                         break
@@ -173,16 +183,20 @@ class _Search:
             self._solutions += [(self._trial_of[each.changes], set(first.scope.causes)) for each in best]
         return self._problem(goal, first.scope, best, rejected, is_complete and (bool(best) or not self._is_undecided))
 
-    def _fixes(self, goal: Goal, variants: Iterable[Trial]) -> Iterator[Fix]:
+    def _fixes(self, goal: Goal, variants: Iterable[Trial], rejected: dict[str, str]) -> Iterator[Fix]:
         """Describe the trials that meet the goal, and remember the trial of each fix."""
         for trial in variants:
             # The page shows a shared fix once, with whether it lasts for the first of its problems.
             shown = next(iter(trial.fixes.values()), None) if self._quick else None
             fix = shown or self._trials.fix(trial, _question(goal))
             unproved = self._trials.obstacle(goal, trial)
-            if fix and (fix := _as_fix_of(goal, trial, fix, unproved.orders if unproved else 0)):
-                self._trial_of.setdefault(fix.changes, trial)
-                yield fix
+            if fix is None:
+                continue
+            if own := _as_fix_of(goal, trial, fix, unproved.orders if unproved else 0):
+                self._trial_of.setdefault(own.changes, trial)
+                yield own
+            else:
+                rejected.setdefault(_in_words(trial.changes), f"{goal.gang} is not known to start any sooner")
 
     def _is_enough(self, fixes: Iterable[Fix], scope: Scope) -> bool:
         """Where trials are cheap, only proved and whole fixes count. Those that worsen a check usually do not."""
@@ -227,7 +241,8 @@ class _Search:
         assert first.scope is not None
         yield (reused := self._reused(goal, set(first.scope.causes)))
         is_proved = any(self._meets(goal, each, needs_proof=True) for each in reused)
-        if is_proved and trials.is_small and not _is_for_named_gang(goal):  # that gets its own alternatives too
+        # A named gang gets its own alternatives too. One of many gets here only if no shared fix is good enough.
+        if is_proved and trials.is_small and not (_is_for_named_gang(goal) or goal.is_one_of_many):
             return
         if not trials.allowed or clock() >= self._cutoff:
             raise OutOfTime
@@ -243,7 +258,8 @@ class _Search:
         deadlocked = set(trials.before.result(Question.DEADLOCK).gangs)
         is_shared = gangs <= deadlocked and Question.DEADLOCK not in goal.questions
         solutions = [(t, own) for t, own in self._solutions if not t.part or gangs <= t.part.names.keys()]
-        earlier = (t for t, own in solutions if own == gangs or (is_shared and gangs <= own) or not trials.is_small)
+        takes_any = not trials.is_small or goal.is_one_of_many
+        earlier = (t for t, own in solutions if takes_any or own == gangs or (is_shared and gangs <= own))
         if (reused := [each for each in earlier if self._meets(goal, each)]) or not goal.questions:
             return reused
         # So are the checks that one harmless fix resolves.
@@ -265,19 +281,19 @@ class _Search:
                 if not self._quick:
                     trials.resume_checks(trial)
                 if not self._meets(own_goal, trial):  # a resumed check has found a violation
-                    rejected.setdefault(_in_words(values), (trials.obstacle(own_goal, trial) or first).text)
+                    rejected.setdefault(_in_words(changes_of(values)), (trials.obstacle(own_goal, trial) or first).text)
                 else:
                     yield [trial, *self._safeguarded(own_goal, values, trial)]
                     if fix := trials.fix(trial, _question(goal)):
                         candidates.limit_after(fix, is_proved=obstacle is None)
                         own_goal = _also_repairing(own_goal, fix)
                 if trial.harm:
-                    rejected.setdefault(_in_words(values), trial.harm)
+                    rejected.setdefault(_in_words(changes_of(values)), trial.harm)
                 obstacle = None
                 if trials.is_small:
                     obstacle = trials.obstacle(own_goal, trial) or trials.pods_left(own_goal, trial)[1]
             elif not (candidate.base or (is_held and obstacle.signature == first.signature)) and changes_of(values):
-                rejected.setdefault(_in_words(values), obstacle.text)
+                rejected.setdefault(_in_words(changes_of(values)), obstacle.text)
             if obstacle:
                 candidates.add_for(obstacle, own_goal, values, candidate.depth)
 

@@ -52,6 +52,8 @@ class Goal:
     deadlocked: tuple[str, ...] = ()
     """These must not all stay blocked. One gang that holds the only slot for ever is no deadlock, but no fix either."""
     only_waits: bool = False
+    is_one_of_many: bool = False
+    """If many gangs only wait, they share fixes. A change that evicts at once is left out, as it is slow to verify."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +111,9 @@ def _never_starts(gang: Diagnosis) -> bool:
 
 
 def _not_starting(goal: Goal, after: Forecast, name: str) -> Iterator[Obstacle]:
-    if after.prospect(name) > goal.prospect and (found := after.diagnosis(name)):
+    if goal.prospect is Prospect.RUNS and (found := after.pending_now(name)):  # a later start would not count
+        yield Obstacle(f"{goal.gang} stays pending: {found.reason}", Scope(after.source, None, {name: found.cause}))
+    elif after.prospect(name) > goal.prospect and (found := after.diagnosis(name)):
         cause = Scope(after.source, None, {name: found.cause})
         if found.outlook is not Outlook.UNKNOWN:
             yield Obstacle(f"{goal.gang} stays pending: {found.reason}", cause)
@@ -269,6 +273,9 @@ class Trials:
 
     def _obstacles(self, goal: Goal, trial: Trial | None) -> Iterator[Obstacle]:
         after = trial.after if trial else self.before
+        if goal.is_one_of_many and (victims := after.victims - self.before.victims):
+            text = f"{sample(sorted(victims))} would be evicted. Only --gang tries such a change further"
+            yield Obstacle(text, is_timeout=True)
         if goal.gang:
             if (name := trial.names.get(goal.gang) if trial else goal.gang) is None:
                 if goal.gang not in self.before.leaks:

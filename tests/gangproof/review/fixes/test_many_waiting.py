@@ -1,0 +1,62 @@
+"""The search for changes that start gangs which only wait."""
+
+import pytest
+
+from gangproof.analysis.editing.source import Source
+from gangproof.review.fixes.forecast import Forecast
+from tests.gangproof.review.fixes.test_busy_clusters import busy
+from tests.helpers.gangproof.fix_objects import (
+    VOLCANO,
+    job,
+    node,
+    obj,
+    pods_of,
+    saved,
+    stored,
+    volcano_conf,
+    volcano_queue,
+)
+from tests.helpers.gangproof.shortcuts import find_fixes
+from tests.helpers.gangproof.step_clock import step_clock
+
+
+def gang(name, queue, node_name=""):
+    """A PodGroup and the Job of its two pods."""
+    notes = {"annotations": {"scheduling.k8s.io/group-name": name}}
+    owner = stored(job(name, 2, notes, schedulerName="volcano"))
+    status = {"phase": "Running" if node_name else "Pending"}
+    group = obj(VOLCANO, "PodGroup", name, spec={"minMember": 2, "queue": queue}, status=status)
+    return [stored(group), owner, *pods_of(owner, [node_name] * 2)]
+
+
+def full_cluster(waiting):
+    """The gangs of one queue fill 20 nodes, and those of another queue wait. Reclaim would evict for them."""
+    objects = [*map(volcano_queue, "ab"), volcano_conf("enqueue, allocate", "gang", "predicates", "proportion")]
+    for i in range(20):
+        objects += [node(2, f"n{i}"), *gang(f"holder{i}", "a", f"n{i}")]
+    for i in range(waiting):
+        objects += gang(f"g{i}", "b")
+    return objects
+
+
+@pytest.mark.extended
+def test_each_of_many_waiting_gangs_gets_a_fix_that_evicts_nothing(tmp_path):
+    with step_clock():
+        problems = find_fixes(saved(tmp_path, full_cluster(waiting=9)), time_limit=1).problems
+    assert {each.name for each in problems} == {f"default/g{i}" for i in range(9)}
+    for problem in problems:
+        (fix,) = problem.offered
+        assert problem.complete
+        assert problem.name in (*fix.gains, *fix.likely_starts)
+        assert not fix.loses
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kueue", "kubernetes"])
+def test_the_cause_without_a_search_is_that_of_the_whole_diagnosis(tmp_path, system):
+    source = Source.read([saved(tmp_path, busy(system, 4))])
+    with step_clock():
+        quick, whole = Forecast(source, 1), Forecast(source, 1)
+        pending = {name: found for name in source.cluster.gangs() if (found := quick.pending_now(name))}
+        assert pending
+        for name, found in pending.items():
+            assert found.cause == whole.diagnoses[name].cause
