@@ -40,7 +40,7 @@ from reference.simulation.traces.rows import (
     prepare_waiting_job,
     whole_row,
 )
-from reference.simulation.traces.unread_columns import doubts_about_columns
+from reference.simulation.traces.unread_columns import doubts_about_columns, doubts_about_priority
 from reference.simulation.traces.values import (
     Ambiguous,
     NoJob,
@@ -130,7 +130,11 @@ def read_table(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> 
     warnings = (*(InputWarning(note, file, head.line) for note in notes), *skipped.warnings(len(jobs)))
     unread = [column for column in head.columns if column not in ("name", *shared, *numbers)]
     unread = [column for column in unread if head.columns.count(column) == 1 and not _LABEL.fullmatch(column)]
-    caveats = (*skipped.caveats(len(jobs)), *doubts_about_columns(file, text, head, unread, jobs, cluster))
+    caveats = (
+        *skipped.caveats(len(jobs)),
+        *doubts_about_columns(file, text, head, unread, jobs, cluster),
+        *doubts_about_priority(file, text, head, jobs),
+    )
     workload = Workload(tuple(jobs.values()))
     return Converted(workload, warnings, skipped.causes.total(), lines=tuple(jobs), caveats=caveats), tuple(rows)
 

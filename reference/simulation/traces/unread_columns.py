@@ -1,4 +1,4 @@
-"""Finds the jobs that seem to choose their nodes in a column that is not read.
+"""Finds the jobs that seem to choose their nodes, or to have a priority, in a column that is not read.
 
 A job with ``pool`` = ``a`` may need the nodes with that label, or the column may only say who pays. So the job is in
 doubt if some nodes have that label and others do not. A number may be a least amount, and need not be a node's value.
@@ -37,3 +37,15 @@ def doubts_about_columns(
                 advice = f"to choose nodes by {key}, use node_selector; otherwise remove it"
                 warning = InputWarning(f"the column {column!r} is not read; {advice}", file, head.line)
                 yield Caveat(UNREAD_COLUMN, str(warning), jobs[line].name, is_about_input=True)
+
+
+def doubts_about_priority(file: str, text: str, head: tables.Header, jobs: Mapping[int, Job]) -> Iterator[Caveat]:
+    """Yield a caveat for each job if a column ``priority`` tells them apart: 1 may mean first or last."""
+    column = next((name for name in head.columns if name.lower() == "priority"), None)
+    if column is None or head.columns.count(column) > 1 or "priority_value" in head.columns:
+        return
+    rows = tables.records(file, text, head, [column])
+    if len({row[column] for line, row in rows if line in jobs and not isinstance(row, int)}) > 1:
+        advice = "name it priority_value, with larger numbers for more urgent jobs, or remove it"
+        warning = InputWarning(f"the column {column!r} is not read; {advice}", file, head.line)
+        yield from (Caveat(UNREAD_COLUMN, str(warning), job.name, is_about_input=True) for job in jobs.values())

@@ -77,6 +77,20 @@ def test_a_row_runs_only_if_the_input_can_say_so(cells, starts, warning):
     assert warning in " ".join(result.warnings)
 
 
+@pytest.mark.parametrize(
+    ("column", "cells", "is_decided"),
+    [
+        ("priority", (1, 100), False),
+        ("Priority", ("low", "high"), False),
+        ("priority", (5, 5), True),
+        ("priority_value", (1, 100), True),
+    ],
+)
+def test_priorities_that_are_not_read_leave_the_answer_unknown(column, cells, is_decided):
+    jobs = [{"name": name, "members": 3, "gpus": 4, column: cell} for name, cell in zip("ab", cells, strict=True)]
+    assert bool(gangproof.place(jobs, nodes=NAMED)) is is_decided
+
+
 def test_a_mapped_column_of_nodes_is_never_ignored():
     with pytest.raises(UserError, match="a runs on login1"):
         gangproof.schedule([{"name": "a", "gpus": 1, "host": "login1"}], nodes=NAMED, columns={"nodes": "host"})
