@@ -35,7 +35,11 @@ class Observed:
         """The program lacks the instances that can never fire."""
         self.machine: Final = own.opened.machine
         cells, others = _cells_by_name(own), _cells_by_name(other)
-        self._shared: Final = [cells[key] for key in sorted(cells.keys() & others.keys())]
+        shared = [cells[key] for key in sorted(cells.keys() & others.keys())]
+        self._printers: Final = {
+            number: functools.cache(functools.partial(self.machine.show, cell.variable.domain))
+            for number, cell in shared
+        }
         semantics = Semantics(self.machine)
         self.calls: Final = [
             (call.action.name, *(value for _, value in semantics.arguments(call)[: len(call.action.parameters)]))
@@ -54,8 +58,8 @@ class Observed:
     def _observe(self, state: int) -> Hashable:
         """Values are compared as they are printed, because the specs need not share their enums."""
         if state not in self._observations:
-            values = ((cell.variable.domain, self.graph.value_of(number, state)) for number, cell in self._shared)
-            self._observations[state] = "\n".join(self.machine.show(domain, raw) for domain, raw in values)
+            texts = [show(self.graph.value_of(number, state)) for number, show in self._printers.items()]
+            self._observations[state] = "\n".join(texts)
         return self._observations[state]
 
 
