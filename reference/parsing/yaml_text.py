@@ -12,6 +12,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from decimal import Decimal
+from functools import lru_cache
 from typing import Any, Final
 
 import yaml
@@ -278,6 +279,7 @@ def _merge(target: _Built, source: _Built) -> None:
             target.spot.keys[key] = source.spot.keys[key]
 
 
+@lru_cache(maxsize=4096)  # most scalars of a dump are the same few keys
 def plain_value(text: str) -> object:
     """Return the value of an unquoted scalar."""
     if text in _WORDS:
