@@ -187,7 +187,7 @@ class _Search:
         """Describe the trials that meet the goal, and remember the trial of each fix."""
         for trial in variants:
             # The page shows a shared fix once, with whether it lasts for the first of its problems.
-            shown = next(iter(trial.fixes.values()), None) if self._quick else None
+            shown = next(iter(trial.fixes.values()), None) if self._quick and not goal.only_waits else None
             fix = shown or self._trials.fix(trial, _question(goal))
             unproved = self._trials.obstacle(goal, trial)
             if fix is None:

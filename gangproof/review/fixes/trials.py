@@ -63,7 +63,7 @@ class Obstacle:
     text: str
     scope: Scope | None = None
     is_timeout: bool = False
-    """Whether more time might decide it."""
+    """Whether a longer search might decide it."""
     orders: int = 0
     """If only a proof is missing: in how many orders the goal was tried and met."""
 
