@@ -139,7 +139,9 @@ def read_inputs(
         warnings = (*own.warnings, *map(str, found.warnings))
         if not given.settings.autoscaler and not found.workload.node_changes:
             warnings += tuple(size_warnings(cluster, found.workload))
-        fitted = with_cards(replace(cluster, caveats=(*cluster.caveats, *found.caveats)), found, given.settings)
+        # Any job can delay any other, so a doubt about one is about the whole run.
+        of_trace = dict.fromkeys(replace(caveat, gang="") for caveat in found.caveats)
+        fitted = with_cards(replace(cluster, caveats=(*cluster.caveats, *of_trace)), found, given.settings)
         return SimulationInput(
             fitted.cluster,
             fitted.workload,

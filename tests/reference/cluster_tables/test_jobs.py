@@ -91,6 +91,15 @@ def test_priorities_that_are_not_read_leave_the_answer_unknown(column, cells, is
     assert bool(gangproof.place(jobs, nodes=NAMED)) is is_decided
 
 
+@pytest.mark.parametrize(("column", "cells"), [("priority", (1, 2)), ("pool", ("a", "a"))])
+def test_a_column_that_is_not_read_puts_a_simulation_in_doubt(column, cells):
+    nodes = [{"name": pool, "gpus": 8, "pool": pool} for pool in "ab"]
+    jobs = [{"name": name, "arrival_s": 0, "duration_s": 10, "gpus": 8} for name in "xy"]
+    assert gangproof.simulate_cluster(jobs, "first-fit", nodes=nodes)
+    jobs = [job | {column: cell} for job, cell in zip(jobs, cells, strict=True)]
+    assert not gangproof.simulate_cluster(jobs, "first-fit", nodes=nodes)
+
+
 def test_a_mapped_column_of_nodes_is_never_ignored():
     with pytest.raises(UserError, match="a runs on login1"):
         gangproof.schedule([{"name": "a", "gpus": 1, "host": "login1"}], nodes=NAMED, columns={"nodes": "host"})
