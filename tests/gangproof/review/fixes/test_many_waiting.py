@@ -5,37 +5,19 @@ import pytest
 from gangproof.analysis.editing.source import Source
 from gangproof.review.fixes.forecast import Forecast
 from tests.gangproof.review.fixes.test_busy_clusters import busy
-from tests.helpers.gangproof.fix_objects import (
-    VOLCANO,
-    job,
-    node,
-    obj,
-    pods_of,
-    saved,
-    stored,
-    volcano_conf,
-    volcano_queue,
-)
+from tests.helpers.gangproof.fix_objects import node, saved, volcano_conf, volcano_queue
+from tests.helpers.gangproof.public_reports import volcano_gang
 from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.helpers.gangproof.step_clock import step_clock
-
-
-def gang(name, queue, node_name=""):
-    """A PodGroup and the Job of its two pods."""
-    notes = {"annotations": {"scheduling.k8s.io/group-name": name}}
-    owner = stored(job(name, 2, notes, schedulerName="volcano"))
-    status = {"phase": "Running" if node_name else "Pending"}
-    group = obj(VOLCANO, "PodGroup", name, spec={"minMember": 2, "queue": queue}, status=status)
-    return [stored(group), owner, *pods_of(owner, [node_name] * 2)]
 
 
 def full_cluster(waiting):
     """The gangs of one queue fill 20 nodes, and those of another queue wait. Reclaim would evict for them."""
     objects = [*map(volcano_queue, "ab"), volcano_conf("enqueue, allocate", "gang", "predicates", "proportion")]
     for i in range(20):
-        objects += [node(2, f"n{i}"), *gang(f"holder{i}", "a", f"n{i}")]
+        objects += [node(2, f"n{i}"), *volcano_gang(f"holder{i}", [f"n{i}"] * 2, "a", minimum=2)]
     for i in range(waiting):
-        objects += gang(f"g{i}", "b")
+        objects += volcano_gang(f"g{i}", [""] * 2, "b", minimum=2, phase="Pending")
     return objects
 
 
