@@ -59,11 +59,6 @@ def free(cluster: Cluster, node: Node, system: str | None = None) -> str:
     return "; ".join(parts)
 
 
-def reasons(witness: Witness) -> list[str]:
-    """Return the reason for each gang that only the best placement admits."""
-    return [f"{witness.policy} leaves out {gang}: {reason}" for gang, reason in left_out(witness).items()]
-
-
 def left_out(witness: Witness) -> dict[str, str]:
     """Return the gangs that only the best placement admits, each with the policy's reason."""
     return {gang: why for gang, why in witness.placement.pending.items() if gang in witness.solution.placement.admitted}
