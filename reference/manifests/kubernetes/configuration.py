@@ -114,6 +114,11 @@ def missing_gang_plugins(contents: Contents) -> dict[tuple[str, str], str]:
     return found
 
 
+def is_configured(contents: Contents) -> bool:
+    """Return whether the input has a KubeSchedulerConfiguration."""
+    return bool(_configurations(contents, reports_errors=False))
+
+
 def profile_names(contents: Contents) -> set[str]:
     """Return the scheduler names that the configurations list."""
     profiles = (each for config in _configurations(contents) for each in config.list_of("profiles"))

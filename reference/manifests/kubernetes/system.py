@@ -14,6 +14,7 @@ from reference.manifests.assembly.queue_system import Groups, QueueSystem, Syste
 from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
+from reference.manifests.kubernetes.configuration import is_configured
 
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
@@ -74,4 +75,11 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
             builder.system = System.RAY.value
 
 
-KUBERNETES: Final = QueueSystem(System.KUBERNETES, _KINDS, _claims, _read, adopts=lambda collection: lambda pod: True)
+KUBERNETES: Final = QueueSystem(
+    System.KUBERNETES,
+    _KINDS,
+    _claims,
+    _read,
+    adopts=lambda collection: lambda pod: True,
+    is_configured=is_configured,
+)

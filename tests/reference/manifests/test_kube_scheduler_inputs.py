@@ -14,7 +14,7 @@ from bench.peers.kubernetes.experiments import composite, group, node, pod
 from reference.cluster import Reason, ReasonCode
 from reference.errors import InputError
 from reference.framework import PolicyRun, get_policy
-from reference.manifests import load
+from reference.manifests import LoadResult, System, load
 from reference.validate import validate
 
 Run = Callable[..., PolicyRun]
@@ -159,3 +159,15 @@ def test_a_job_without_a_gang_is_placed_in_part(run: Run) -> None:
     spec = {"parallelism": 4, "template": {"spec": pod("web", "low")["spec"]}}
     placement = run(node("n1", 3), core("Job", apiVersion="batch/v1", spec=spec)).placement
     assert sum(each.count for each in (*placement.partial, *placement.assignments)) == 3
+
+
+@pytest.mark.parametrize("is_in_config_map", [False, True])
+def test_a_configuration_without_pods_names_its_scheduler(
+    load_objects: Callable[..., LoadResult], is_in_config_map: bool
+) -> None:
+    configuration = scoring(type="MostAllocated")
+    if is_in_config_map:
+        configuration = core("ConfigMap", data={"config.yaml": json.dumps(configuration)})
+    machine = core("Node", status={"allocatable": {"cpu": "4", "pods": "10"}})
+    loaded = load_objects(machine, configuration)
+    assert (loaded.system, loaded.other_systems) == (System.KUBERNETES, ())
