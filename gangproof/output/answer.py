@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
-from gangproof.output.document import Block, Headline, Lines, edited
+from gangproof.output.document import Block, Headline, Lines, Medium, edited
 from gangproof.output.json_views import plain
 from gangproof.output.notices import alarm_of, slips_of, unsaid
 from gangproof.output.owners import owner_names
@@ -67,13 +67,14 @@ class Answer:
         from gangproof.output.html import to_html
 
         blocks = as_view(self)
-        return {"text/html": to_html(blocks), "text/plain": to_text(blocks) or str(self)}  # it may be only a figure
+        text = to_text(blocks, Medium.NOTEBOOK) or str(self)  # it may be only a figure
+        return {"text/html": to_html(blocks), "text/plain": text}
 
     def _repr_html_(self) -> str:
         return self._repr_mimebundle_()["text/html"]
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
-        printer.text(to_text(without_times(with_notices(self, **self.notebook_options))))
+        printer.text(to_text(as_view(self), Medium.NOTEBOOK))
 
     if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
 

@@ -8,8 +8,9 @@ yield Section("To repeat it:", [Code("gangproof check mine.py")])
 from __future__ import annotations
 
 import abc
+import enum
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import KW_ONLY, dataclass, replace
 from typing import Final, TypeAlias
 
 _TONES: Final = {
@@ -118,6 +119,36 @@ class Figure:
     caption: str = ""
 
 
+class Medium(enum.Flag):
+    """Where a document is read. `media` suits it to each."""
+
+    TERMINAL = enum.auto()
+    NOTEBOOK = enum.auto()
+    PAGE = enum.auto()
+    COMMENT = enum.auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Hint:
+    """A ``statement`` for everyone, and what the user of a ``command`` or of ``python`` can type next.
+
+    Each may be empty, and none ends with a period. A page and a comment have only the statement.
+    """
+
+    statement: str = ""
+    _: KW_ONLY
+    command: str = ""
+    python: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Only:
+    """Blocks for some media, as in ``Only(~Medium.COMMENT, [...])``."""
+
+    media: Medium
+    blocks: Sequence[Block]
+
+
 class Embedded(abc.ABC):
     """A block with a shape of its own, such as the run of a spec. It escapes its text itself."""
 
@@ -137,7 +168,20 @@ class Embedded(abc.ABC):
 
 
 Block: TypeAlias = (
-    str | Headline | Heading | Labelled | Code | Table | Bullets | Lines | Section | Details | Figure | Embedded
+    str
+    | Headline
+    | Heading
+    | Labelled
+    | Code
+    | Table
+    | Bullets
+    | Lines
+    | Section
+    | Details
+    | Figure
+    | Embedded
+    | Hint
+    | Only
 )
 
 
@@ -158,12 +202,22 @@ def _edited(block: Block, edit: Callable[[str], str]) -> Block:
             return replace(block, rows=cells)
         case Bullets(items):
             return Bullets([edit(item) for item in items])
-        case Lines(inner):
-            return Lines(list(edited(inner, edit)))
-        case Section(title, inner):
-            return Section(edit(title), list(edited(inner, edit)))
+        case Hint(statement):
+            return replace(block, statement=edit(statement))
+        case Figure(caption=caption):
+            return replace(block, caption=edit(caption))
+        case Section(title):
+            block = replace(block, title=edit(title))
+        case Details(summary):
+            block = replace(block, summary=edit(summary))
+    return with_inner_blocks(block, lambda inner: edited(inner, edit))
+
+
+def with_inner_blocks(block: Block, change: Callable[[Iterable[Block]], Iterable[Block]]) -> Block:
+    """Return ``block`` with ``change`` applied to the blocks that it holds, if it holds any."""
+    match block:
+        case Lines() | Section() | Only():
+            return replace(block, blocks=list(change(block.blocks)))
         case Details(summary, folded):
-            return Details(edit(summary), lambda: edited(folded(), edit))
-        case Figure(description, draw, caption):
-            return Figure(description, draw, edit(caption))
+            return Details(summary, lambda: change(folded()))
     return block

@@ -8,7 +8,7 @@ from __future__ import annotations
 import base64
 import functools
 import hashlib
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from html import escape
 from pathlib import Path
 from textwrap import dedent
@@ -25,24 +25,32 @@ from gangproof.output.document import (
     Headline,
     Labelled,
     Lines,
+    Medium,
     Section,
     Status,
     Table,
+    with_inner_blocks,
 )
+from gangproof.output.media import suited
 from gangproof.runtime.version import __version__
 
 MAX_ROWS: Final = 20
+"""Of a table that may be cut. A notebook counts the others, and a page folds them away."""
+_NARROWEST_PICTURE: Final = 900
+"""In pixels. A wider picture shrinks to its window, but not below this, where its labels can still be read."""
 
 
 def to_html(blocks: Iterable[Block]) -> str:
     """Return a fragment with its styles."""
     # The last two classes keep Jupyter from reading dollar signs as mathematics.
     style = _style("tables.css")
-    return f'<div class="gp tex2jax_ignore mathjax_ignore"><style>{style}</style>\n{_blocks(blocks)}\n</div>'
+    body = _blocks(suited(blocks, Medium.NOTEBOOK))
+    return f'<div class="gp tex2jax_ignore mathjax_ignore"><style>{style}</style>\n{body}\n</div>'
 
 
 def to_page(title: str, blocks: Sequence[Block], *, script: str = "") -> str:
     """Return a page. It may load nothing, and run only ``script``."""
+    blocks = list(_with_all_rows(suited(blocks, Medium.PAGE)))
     policy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
     if script:
         policy += f"; script-src 'sha256-{base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()}'"
@@ -63,6 +71,17 @@ def to_page(title: str, blocks: Sequence[Block], *, script: str = "") -> str:
 </body>
 </html>
 """
+
+
+def _with_all_rows(blocks: Iterable[Block]) -> Iterator[Block]:
+    """Fold the later rows of long tables away. The reader of a page has no other way to see them."""
+    for block in blocks:
+        if isinstance(block, Table) and block.may_be_cut and len(block.rows) > MAX_ROWS:
+            later = Table(block.head, block.rows[MAX_ROWS:])
+            yield Table(block.head, block.rows[:MAX_ROWS])
+            yield Details(f"and {len(later.rows):,} more", functools.partial(list, [later]))
+        else:
+            yield with_inner_blocks(block, _with_all_rows)
 
 
 def _verdict(blocks: Iterable[Block]) -> str:
@@ -117,6 +136,7 @@ def _block(block: Block) -> str:
             return _figure(block)
         case Embedded():
             return block.html()
+    return ""
 
 
 def _table(table: Table) -> str:
@@ -126,7 +146,13 @@ def _table(table: Table) -> str:
         rows.append(f'<td colspan="{len(shown[0])}">and {omitted:,} more</td>')
     head = "".join(f"<th>{escape(name)}</th>" for name in table.head)
     body = "".join(f"<tr>{row}</tr>\n" for row in rows)
-    return f"<table>{f'<thead><tr>{head}</tr></thead>' if head else ''}<tbody>\n{body}</tbody></table>"
+    thead = f"<thead><tr>{head}</tr></thead>" if head else ""
+    return _scrolling(f"<table>{thead}<tbody>\n{body}</tbody></table>")
+
+
+def _scrolling(content: str) -> str:
+    """In a narrow window ``content`` scrolls sideways, and the page does not."""
+    return f'<div class="scroll">{content}</div>'
 
 
 def _cell(cell: object) -> str:
@@ -144,5 +170,6 @@ def _figure(figure: Figure) -> str:
         return _block(f"To see a figure here, install gangproof[plots]: {error.name} is missing.")
     if not svg:
         return ""
-    image = f'<img src="{data_uri(svg)}" alt="{escape(figure.description)}" style="max-width:100%">'
-    return f"{_block(figure.caption)}<p>{image}</p>"
+    style = f"max-width:max(100%,{_NARROWEST_PICTURE}px)"
+    image = f'<img src="{data_uri(svg)}" alt="{escape(figure.description)}" style="{style}">'
+    return _block(figure.caption) + _scrolling(f"<p>{image}</p>")

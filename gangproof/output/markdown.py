@@ -7,8 +7,21 @@ import textwrap
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Labelled, Lines, Section, Table
-from gangproof.output.text import MAX_ROWS, first_rows
+from gangproof.output.document import (
+    Block,
+    Bullets,
+    Code,
+    Embedded,
+    Heading,
+    Headline,
+    Labelled,
+    Lines,
+    Medium,
+    Section,
+    Table,
+)
+from gangproof.output.media import suited
+from gangproof.output.text import MAX_ROWS
 
 _MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
 _LIST_OR_RULE: Final = re.compile(r"^(\d+(?=[.)](?: |$))|(?=[-+]))")
@@ -25,7 +38,7 @@ _CODE: Final = re.compile(
 
 def to_markdown(blocks: Iterable[Block]) -> str:
     """Return the blocks, without figures and details."""
-    return "\n\n".join(filter(None, map(_block, blocks)))
+    return "\n\n".join(filter(None, map(_block, suited(blocks, Medium.COMMENT))))
 
 
 def _block(block: Block) -> str:
@@ -41,8 +54,8 @@ def _block(block: Block) -> str:
             return f"**{escaped(label)}:** {prose(text)}"
         case Code(text):
             return fenced(textwrap.dedent(text)) if text else ""
-        case Table(_, rows, may_be_cut=True) if len(rows) > MAX_ROWS:
-            return to_markdown(first_rows(block))
+        case Table(head, rows, may_be_cut=True) if len(rows) > MAX_ROWS:
+            return to_markdown([Table(head, rows[:MAX_ROWS]), f"... and {len(rows) - MAX_ROWS:,} more"])
         case Table(head, rows) if rows:
             cells = ([prose(str(cell)) for cell in row] for row in rows)
             return markdown_table([escaped(name) for name in head] or [""] * len(rows[0]), cells)

@@ -7,7 +7,20 @@ import textwrap
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Labelled, Lines, Section, Table
+from gangproof.output.document import (
+    Block,
+    Bullets,
+    Code,
+    Embedded,
+    Heading,
+    Headline,
+    Labelled,
+    Lines,
+    Medium,
+    Section,
+    Table,
+)
+from gangproof.output.media import suited
 
 if TYPE_CHECKING:
     from fractions import Fraction
@@ -22,9 +35,9 @@ _MIN_WIDTH_OF_TWO = 40
 """The minimum width of the last column: of any table, and of one with two columns."""
 
 
-def to_text(blocks: Iterable[Block]) -> str:
+def to_text(blocks: Iterable[Block], medium: Medium = Medium.TERMINAL) -> str:
     """Return the blocks with an empty line between them, and without figures and details."""
-    return "\n\n".join(filter(None, (_block(block, WIDTH, indent="") for block in blocks)))
+    return "\n\n".join(filter(None, (_block(block, WIDTH, indent="") for block in suited(blocks, medium))))
 
 
 def _block(block: Block, width: int, indent: str) -> str:
@@ -40,8 +53,9 @@ def _block(block: Block, width: int, indent: str) -> str:
             return paragraph(f"{label}: {text}", width, _INDENT)
         case Code(text):
             return text
-        case Table(_, rows, may_be_cut=True) if len(rows) > MAX_ROWS:
-            return _lines(first_rows(block), width, indent)
+        case Table(head, rows, may_be_cut=True) if len(rows) > MAX_ROWS:
+            more = f"... and {len(rows) - MAX_ROWS:,} more; --json lists all"
+            return _lines([Table(head, rows[:MAX_ROWS]), more], width, indent)
         case Table(head, rows) if rows:
             return table(head, rows, width) if head else table([""] * len(rows[0]), rows, width).split("\n", 2)[2]
         case Bullets(items):
@@ -59,11 +73,6 @@ def _block(block: Block, width: int, indent: str) -> str:
 
 def _lines(blocks: Iterable[Block], width: int, indent: str) -> str:
     return "\n".join(filter(None, (_block(block, width, indent) for block in blocks)))
-
-
-def first_rows(long: Table) -> list[Block]:
-    """Return the first rows of a table, and the number of the others."""
-    return [Table(long.head, long.rows[:MAX_ROWS]), f"... and {len(long.rows) - MAX_ROWS:,} more; --json lists all"]
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WIDTH) -> str:

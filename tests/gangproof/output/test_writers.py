@@ -7,7 +7,20 @@ from hypothesis import given
 from hypothesis import strategies as st
 from markdown_it import MarkdownIt
 
-from gangproof.output.document import Bullets, Code, Details, Figure, Heading, Headline, Lines, Section, Table
+from gangproof.output.document import (
+    Bullets,
+    Code,
+    Details,
+    Figure,
+    Heading,
+    Headline,
+    Hint,
+    Lines,
+    Medium,
+    Only,
+    Section,
+    Table,
+)
 from gangproof.output.html import to_html, to_page
 from gangproof.output.markdown import to_markdown
 from gangproof.output.text import to_text
@@ -69,3 +82,31 @@ def test_only_html_draws_figures_and_computes_details():
     assert (to_text(blocks), to_markdown(blocks)) == ("Title:", "### Title")
     page = to_page("<title>", [Figure("a figure", lambda: "<svg/>"), Details("more", lambda: ["evidence"])])
     assert all(part in page for part in ("&lt;title&gt;", "data:image/svg+xml", "evidence"))
+
+
+def test_advice_reaches_only_the_reader_who_can_follow_it():
+    blocks = [Section("Result", [Hint("Two hold", command="add --verbose", python="pass verbose=True")])]
+    shown = {
+        "terminal": to_text(blocks),
+        "notebook": to_html(blocks),
+        "page": to_page("title", blocks),
+        "comment": to_markdown(blocks),
+    }
+    assert all("Two hold" in text for text in shown.values())
+    assert [medium for medium, text in shown.items() if "--verbose" in text] == ["terminal"]
+    assert [medium for medium, text in shown.items() if "verbose=True" in text] == ["notebook"]
+
+
+def test_a_block_can_be_kept_out_of_a_comment():
+    blocks = [Lines([Only(~Medium.COMMENT, ["cell seven"])])]
+    assert "seven" in to_text(blocks)
+    assert "seven" in to_page("title", blocks)
+    assert to_markdown(blocks) == ""
+
+
+def test_a_page_has_every_row_of_a_long_table():
+    nodes = [f"node{number}x" for number in range(70)]
+    blocks = [Details("Nodes", lambda: [Table(("node",), [(node,) for node in nodes], may_be_cut=True)])]
+    page = to_page("title", blocks)
+    assert all(page.count(node) == 1 for node in nodes)
+    assert nodes[-1] not in to_html(blocks)

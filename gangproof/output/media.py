@@ -1,0 +1,35 @@
+"""Suits a document to the place where it is read.
+
+The reader of a terminal can add ``--verbose``, and that of a notebook can pass ``verbose=True``. Someone who was sent
+a page or a comment can do neither. So a document states its advice as a `Hint`, and each writer resolves it::
+
+    Hint("12 properties hold", command="--verbose lists them all")
+
+    in a terminal      12 properties hold; --verbose lists them all.
+    anywhere else      12 properties hold.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from gangproof.output.document import Block, Hint, Medium, Only, with_inner_blocks
+
+
+def suited(blocks: Iterable[Block], medium: Medium) -> Iterator[Block]:
+    """Yield the blocks as ``medium`` shows them, without any `Hint` or `Only`."""
+    for block in blocks:
+        match block:
+            case Hint():
+                yield _sentence(block, medium)
+            case Only(media, inner):
+                if medium in media:
+                    yield from suited(inner, medium)
+            case _:
+                yield with_inner_blocks(block, lambda inner: suited(inner, medium))
+
+
+def _sentence(hint: Hint, medium: Medium) -> str:
+    advice = {Medium.TERMINAL: hint.command, Medium.NOTEBOOK: hint.python}.get(medium, "")
+    clauses = [clause for clause in (hint.statement, advice) if clause]
+    return "; ".join(clauses) + "." if clauses else ""
