@@ -71,7 +71,7 @@ def trace_commands(spec: object, verdict: Verdict) -> dict[str, str]:
     """Return for each property with a trace the plain `check` that shows it. A machine is called by its name."""
     commands = {}
     for result in (result for result in verdict.properties if result.trace is not None):
-        part, is_leading = verdict.scope_of(result), result is verdict.leading_violation
+        part, is_leading = verdict.scope_of(result), result == verdict.leading_violation
         if not isinstance(spec, Instance):
             commands[result.name] = f"gangproof.check({verdict.spec})[{result.name!r}]"
         elif part is None:

@@ -142,10 +142,10 @@ def _is_untested(result: PropertyVerdict | None) -> bool:
 
 
 def _of_statements(change: PropertyChange) -> Iterator[Kind]:
-    own_statement = change.new_statement or change.new
-    if own_statement and own_statement.outcome is Outcome.VIOLATED:
+    own_statement = change.as_stated
+    if own_statement is not None and own_statement.outcome is Outcome.VIOLATED:
         yield Kind.VIOLATED_AS_STATED
-    elif change.old_statement and change.old_statement.outcome is Outcome.VIOLATED:
+    elif change.old_statement is not None and change.old_statement.outcome is Outcome.VIOLATED:
         yield Kind.ONLY_AS_RESTATED
     if change.is_redefined:
         yield Kind.REDEFINED
@@ -154,12 +154,12 @@ def _of_statements(change: PropertyChange) -> Iterator[Kind]:
 
 
 def _of_outcome(change: PropertyChange) -> Iterator[Kind]:
-    if change.outcome is Outcome.UNKNOWN and change.trend is None:
+    if change.counts_as is Outcome.UNKNOWN and change.trend is None:
         yield Kind.UNDECIDED
-    elif change.outcome is Outcome.VACUOUS:
+    elif change.counts_as is Outcome.VACUOUS:
         yield Kind.UNTESTED
         # A set that excuses a goal leaves it out, and another set may reach it.
-        is_excused_goal = change.new is None and change.old and change.old.kind == PropertyKind.SOMETIMES.value
+        is_excused_goal = change.new is None and change.latest.kind == PropertyKind.SOMETIMES.value
         if change.is_lost and not is_excused_goal:
             yield Kind.LOST
 
@@ -171,7 +171,7 @@ def _of_runs(found: Difference) -> Iterator[Fact]:
         yield Fact(Kind.OLD_RUN)
     if gains_run:
         yield Fact(Kind.NEW_RUN)
-    if any(change.old and change.old.outcome is Outcome.VIOLATED for change in found.properties):
+    if any(change.old is not None and change.old.outcome is Outcome.VIOLATED for change in found.properties):
         return
     yield Fact(Kind.SOUND)
     if loses_run:

@@ -104,6 +104,7 @@ class PropertyChange:
     """The verdicts of one property. ``is_redefined`` means that the two specs state it differently.
 
     If the new spec satisfies only the new statement, or fails the old one in a new run, ``new`` is about the old one.
+    It is true only if the property holds in the new spec. So test an optional one with ``is None``.
     """
 
     name: str
@@ -141,18 +142,45 @@ class PropertyChange:
             return Change.HEALED if self.old.outcome is Outcome.VIOLATED else Change.UNCHANGED
         return Change.BROKE if self.new.outcome is Outcome.VIOLATED else Change.VACUOUS
 
+    def __bool__(self) -> bool:
+        return self.outcome is Outcome.HOLDS
+
     @property
     def outcome(self) -> Outcome:
-        """HOLDS unless the property is, or may be, worse off than before."""
+        """The verdict in the new spec, even if the old one was as bad. It is VACUOUS if the statement has been lost."""
+        if self.new is None:
+            return Outcome.VACUOUS
+        return self.counts_as if self.new.outcome is Outcome.HOLDS else self.new.outcome
+
+    @property
+    def counts_as(self) -> Outcome:
+        """Its share in the outcome of the diff: HOLDS unless the property is, or may be, worse off than before."""
         if self.trend in (Trend.WORSE, Trend.UNKNOWN):
             return Outcome.VIOLATED if self.trend is Trend.WORSE else Outcome.UNKNOWN
-        if self.elsewhere:
-            return self.elsewhere.outcome
+        if self.elsewhere is not None:
+            return self.elsewhere.counts_as
         if self.new is None or self.new.outcome is Outcome.HOLDS:
             return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
         if self.change is Change.UNCHANGED:
             return Outcome.VACUOUS if self.is_lost and self.is_still_violated else Outcome.HOLDS
         return Outcome.UNKNOWN if self.change is Change.UNDECIDED else self.new.outcome
+
+    @property
+    def gravest(self) -> PropertyChange:
+        """Its change ``elsewhere``, or else this one."""
+        return self if self.elsewhere is None else self.elsewhere
+
+    @property
+    def latest(self) -> PropertyVerdict:
+        """The verdict in the new spec, or in the old one if the property has disappeared."""
+        verdict = self.old if self.new is None else self.new
+        assert verdict is not None
+        return verdict
+
+    @property
+    def as_stated(self) -> PropertyVerdict | None:
+        """The verdict of the new spec on its own statement."""
+        return self.new if self.new_statement is None else self.new_statement
 
     @property
     def is_still_violated(self) -> bool:
@@ -169,7 +197,7 @@ class PropertyChange:
     @property
     def holds_only_as_restated(self) -> bool:
         """Whether the new spec violates the old statement, and satisfies its own."""
-        outcomes = [result.outcome for result in (self.old_statement, self.new_statement) if result]
+        outcomes = [result.outcome for result in (self.old_statement, self.new_statement) if result is not None]
         return outcomes == [Outcome.VIOLATED, Outcome.HOLDS]
 
     @property
@@ -365,7 +393,7 @@ class Difference:
     @property
     def disappeared(self) -> tuple[str, ...]:
         """The properties that only the old spec has."""
-        return tuple(own.name for own in self.properties if (own.elsewhere or own).change is Change.DISAPPEARED)
+        return tuple(own.name for own in self.properties if own.gravest.change is Change.DISAPPEARED)
 
     @property
     def added(self) -> tuple[str, ...]:
@@ -376,39 +404,34 @@ class Difference:
     def notable(self) -> tuple[PropertyChange, ...]:
         """All properties but those that are the same and hold in both specs, the worst first."""
         found = (each for each in self.properties if each.description != Change.UNCHANGED.value)
-        return tuple(sorted(found, key=lambda each: _WORST_FIRST.index(each.outcome)))
+        return tuple(sorted(found, key=lambda each: _WORST_FIRST.index(each.counts_as)))
 
     @property
     def violations(self) -> tuple[PropertyChange, ...]:
         """The properties that only the new spec violates, and then the `worse` ones. Short traces come first."""
-        found = [each for each in self.properties if each.outcome is Outcome.VIOLATED]
-        return tuple(sorted(found, key=lambda c: (c.is_still_violated, trace_rank(c.new or self.new[c.name]))))
+        found = [change for change in self.properties if change.counts_as is Outcome.VIOLATED]
+        return tuple(sorted(found, key=lambda c: (c.is_still_violated, trace_rank(c.latest))))
 
     def is_secondary(self, name: str) -> bool:
         """Return whether a property is neither a main one nor a part of one. As a key, it sorts those first."""
         return all(name not in claim.parts for claim in main_properties(self.machines[1]))
 
     @property
-    def leading_violation(self) -> PropertyChange | None:
+    def leading_name(self) -> str | None:
         """The violation to show: a new one, or else one that the new spec does not heal, restate or mark."""
         unhealed = (self[name] for name in self.still_violated if not self[name].holds_only_as_restated)
-        unmarked = [change for change in unhealed if change.new and not change.new.is_known]
+        unmarked = [change for change in unhealed if not change.latest.is_known]
         broken = [change for change in self.violations if not change.is_still_violated]
         in_doubt = [change for change in self.properties if change.failures and change.failures.added]
         candidates = broken or self.violations or in_doubt or unmarked
-        return min(candidates, key=lambda change: self.is_secondary(change.name), default=None)
-
-    @property
-    def leading_name(self) -> str | None:
-        """The name of the `leading_violation`."""
-        return self.leading_violation.name if self.leading_violation else None
+        return min((change.name for change in candidates), key=self.is_secondary, default=None)
 
     @property
     def counterexamples(self) -> list[PropertyChange]:
         """The properties that the new spec violates, in the order in which their runs are shown."""
-        first = self.leading_violation
+        first = self.leading_name
         violated = [*self.violations, *(self[name] for name in self.still_violated if name not in self.worse)]
-        return sorted(violated, key=lambda change: change is not first)
+        return sorted(violated, key=lambda change: change.name != first)
 
     @property
     def outcome(self) -> Outcome:
@@ -416,7 +439,7 @@ class Difference:
 
         VACUOUS if a property no longer checks anything, or a part of the change never runs.
         """
-        found = {each.outcome for each in self.properties} | {self.refines}
+        found = {change.counts_as for change in self.properties} | {self.refines}
         found |= {each.outcome for each in self.comparisons} & {Outcome.UNKNOWN}
         if self.never_run:
             found.add(Outcome.VACUOUS)

@@ -91,33 +91,39 @@ class Tally:
     def _change(self, typical: PropertyChange, old: Verdict) -> PropertyChange:
         """What became of a property in all sets, given what became of it in one."""
         name = typical.name
-        if broken := self.example(name, Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.WORSE):
+        broken = self.example(name, Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.WORSE)
+        if broken is not None:
             return self._with_own_statement(broken)
         undecided, lost = self._undecided(typical), self.example(name, Kind.LOST)
-        if still := self._still_violated(name, undecided):
-            return self._with_own_statement(replace(still, elsewhere=lost if still.failures else undecided or lost))
-        if doubt := undecided or lost:
+        doubt = lost if undecided is None else undecided
+        still = self._still_violated(name, undecided)
+        if still is not None:
+            return self._with_own_statement(replace(still, elsewhere=lost if still.failures else doubt))
+        if doubt is not None:
             return doubt
-        change = self.example(name, Kind.HOLDS, Kind.UNTESTED, Kind.VACUOUS) or typical
-        hollow, redefined = self.example(name, Kind.HOLLOW), self.example(name, Kind.REDEFINED) or change
+        example = self.example(name, Kind.HOLDS, Kind.UNTESTED, Kind.VACUOUS)
+        change = typical if example is None else example
+        hollow = self.example(name, Kind.HOLLOW)
         return replace(
             change,
             old=next((result for result in old.properties if result.name == name), None),
-            is_redefined=redefined.is_redefined,
+            is_redefined=change.is_redefined or Fact(Kind.REDEFINED, name) in self.examples,
             has_lost_a_trigger=hollow is not None and hollow.has_lost_a_trigger,
         )
 
     def _still_violated(self, name: str, undecided: PropertyChange | None) -> PropertyChange | None:
         """It is no worse only if that is proved for each set."""
-        if perhaps_worse := self.example(name, Kind.PERHAPS_WORSE):
+        perhaps_worse = self.example(name, Kind.PERHAPS_WORSE)
+        if perhaps_worse is not None:
             return perhaps_worse
-        examples = filter(None, (self.example(name, Kind.BETTER), self.example(name, Kind.STILL)))
+        candidates = (self.example(name, Kind.BETTER), self.example(name, Kind.STILL))
+        examples = [change for change in candidates if change is not None]
         still = min(examples, key=lambda change: change.holds_only_as_restated, default=None)
         if still is None or still.failures is None:
             return still
         if count := self.count(Kind.PERHAPS_WORSE, name):
             limit = f"{in_sets(count)} would each need a diff of their own; give narrower ranges"
-        elif undecided:
+        elif undecided is not None:
             limit = "it is undecided in another set"
         else:
             return still
@@ -126,21 +132,20 @@ class Tally:
     def _undecided(self, typical: PropertyChange) -> PropertyChange | None:
         """The change in a set in which the property is undecided. That set need not have a plain diff."""
         name = typical.name
-        if undecided := self.example(name, Kind.UNDECIDED):
+        undecided = self.example(name, Kind.UNDECIDED)
+        if undecided is not None:
             return undecided
         count = self.count(Kind.UNDECIDED, name)
         if not (why := f"it is undecided in {in_sets(count)}" if count else self.unsettled.get(name)):
             return None
-        known = typical.new or typical.old
-        assert known is not None
-        unknown = PropertyVerdict(name, known.kind, Outcome.UNKNOWN, why)
-        return PropertyChange(name, typical.old and unknown, unknown)
+        unknown = PropertyVerdict(name, typical.latest.kind, Outcome.UNKNOWN, why)
+        return PropertyChange(name, None if typical.old is None else unknown, unknown)
 
     def _with_own_statement(self, change: PropertyChange) -> PropertyChange:
         """A property holds as restated only if no set violates the new statement."""
         violated = self.example(change.name, Kind.VIOLATED_AS_STATED)
-        if violated and change.holds_only_as_restated:
-            return replace(change, new_statement=violated.new_statement or violated.new)
+        if violated is not None and change.holds_only_as_restated:
+            return replace(change, new_statement=violated.as_stated)
         return change
 
 
@@ -185,10 +190,10 @@ def _rank(part: Difference, fact: Fact, distance: int) -> tuple[Any, ...]:
     if fact.kind is Kind.UNDECIDED:
         # A violation matters most. Otherwise the old spec must not seem to hold if a set leaves that open.
         change = part[str(fact.subject)]
-        old, new = (result and result.outcome for result in (change.old, change.new))
+        old, new = (None if result is None else result.outcome for result in (change.old, change.new))
         return new is not Outcome.VIOLATED, old is not Outcome.UNKNOWN, distance
-    if fact.kind in _WITH_A_RUN and fact.subject != "" and (violation := part[str(fact.subject)].new):
-        return distance, trace_rank(violation)
+    if fact.kind in _WITH_A_RUN and fact.subject != "":
+        return distance, trace_rank(part[str(fact.subject)].latest)
     return (distance,)
 
 

@@ -269,7 +269,8 @@ class Exploration:
             if self.program.canonical is not None:
                 how = "liveness cannot be checked with symmetry reduction: run without --symmetry"
                 return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
-            return self._undecided(p.name, p.kind.value) or self.liveness.verdict(p)
+            undecided = self._undecided(p.name, p.kind.value)
+            return self.liveness.verdict(p) if undecided is None else undecided
         kind = EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS
         return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), p.must_apply)
 
@@ -309,7 +310,8 @@ class Exploration:
             trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MAX_BEFORE_GOAL)
             return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, trace, note)
         how = NOT_REACHED + self._all_states()
-        return self._undecided(p.name, p.kind.value) or PropertyVerdict(p.name, p.kind.value, Outcome.VACUOUS, how)
+        undecided = self._undecided(p.name, p.kind.value)
+        return PropertyVerdict(p.name, p.kind.value, Outcome.VACUOUS, how) if undecided is None else undecided
 
     def _possible(self, p: Property) -> PropertyVerdict:
         kind = p.kind.value

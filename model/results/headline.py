@@ -30,7 +30,7 @@ _MORE_DRAWS = 4
 def finding_text(verdict: Verdict, shown: str | None = None) -> str:
     """Return what follows the outcome in a headline. If ``shown`` is violated, it is about that property."""
     told = told_violation(verdict, shown)
-    finding = told.name if told else reason_of(verdict) or holding_text(verdict)
+    finding = told.name if told is not None else reason_of(verdict) or holding_text(verdict)
     if verdict.assumption:
         finding += f" (assuming {verdict.assumption})"
     if verdict.draws is not None:
@@ -90,7 +90,7 @@ def _draws_text(verdict: Verdict, draws: Draws, told: PropertyVerdict | None) ->
     if verdict.outcome is Outcome.HOLDS:
         text += _holding_in_draws(verdict, draws)
     elif told is None or told.is_known:
-        text += f". No {'other fault' if told else 'fault'} {_searched_by_draws(verdict, draws)}"
+        text += f". No {'fault' if told is None else 'other fault'} {_searched_by_draws(verdict, draws)}"
     return f"{text}. {_undeclared_text(draws.undeclared)}" if draws.undeclared else text
 
 

@@ -18,6 +18,7 @@ from model.results.verdict import (
     MainVerdict,
     Outcome,
     PropertyVerdict,
+    as_finding,
     doubted,
     leading_violation,
     main_verdicts,
@@ -175,6 +176,14 @@ class Claimed:
 
     def __str__(self) -> str:
         return "\n".join([str(self.verdict), *(f"  lemma: {lemma.text}" for lemma in self.lemmas)])
+
+    def __bool__(self) -> bool:
+        return self.outcome is Outcome.HOLDS
+
+    @property
+    def outcome(self) -> Outcome:
+        """That of the ``verdict``."""
+        return self.verdict.outcome
 
     @property
     def atoms(self) -> int:
@@ -405,12 +414,12 @@ class Proof:
     def first_violation(self) -> PropertyVerdict | None:
         """The violated property with the shortest trace."""
         violated = [v for v in self.properties if v.outcome is Outcome.VIOLATED and v.trace is not None]
-        return min(violated, key=lambda v: len(v.trace or ()), default=None)
+        return as_finding(min(violated, key=lambda v: len(v.trace or ()), default=None))
 
     @property
     def leading_violation(self) -> PropertyVerdict | None:
         """The violation to show first. One that the spec marks as known comes last."""
-        return leading_violation(self.properties, main=self.main)
+        return as_finding(leading_violation(self.properties, main=self.main))
 
     def __getitem__(self, name: str) -> Claimed:
         """The answer for one property. KeyError if there is none of that name."""

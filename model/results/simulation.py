@@ -11,6 +11,7 @@ from model.results.json_types import WalksJson
 from model.results.verdict import (
     Outcome,
     PropertyVerdict,
+    as_finding,
     leading_violation,
     properties_json,
     property_named,
@@ -69,12 +70,12 @@ class Simulation:
     def first_violation(self) -> PropertyVerdict | None:
         """The violated property with the shortest trace."""
         violated = [p for p in self.properties if p.outcome is Outcome.VIOLATED and p.trace is not None]
-        return min(violated, key=lambda p: len(p.trace or ()), default=None)
+        return as_finding(min(violated, key=lambda p: len(p.trace or ()), default=None))
 
     @property
     def leading_violation(self) -> PropertyVerdict | None:
         """The violation to show first. One that the spec marks as known comes last."""
-        return leading_violation(self.properties)
+        return as_finding(leading_violation(self.properties))
 
     def __getitem__(self, name: str) -> PropertyVerdict:
         """The answer for one property. KeyError if there is none of that name."""

@@ -24,18 +24,35 @@ if TYPE_CHECKING:
     from model.results.vacuity import Vacuity
 
 
-class Outcome(enum.Enum):
-    """The verdicts. VACUOUS means a property that holds without being exercised, or a goal that is never reached."""
+class Outcome(enum.StrEnum):
+    """The verdicts. Only HOLDS and PASSED are true, and each equals its word in either case, as ``"VIOLATED"``.
+
+    VACUOUS means a property that holds without being exercised, or a goal that is never reached. PASSED is the best
+    outcome of a test on generated inputs, which proves nothing.
+    """
 
     HOLDS = "holds"
     VIOLATED = "violated"
     UNKNOWN = "unknown"
     VACUOUS = "vacuous"
+    PASSED = "passed"
 
     @property
     def exit_status(self) -> int:
         """The exit status of the command line."""
-        return {Outcome.HOLDS: 0, Outcome.VIOLATED: 1, Outcome.UNKNOWN: 3, Outcome.VACUOUS: 4}[self]
+        return {"holds": 0, "passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}[self.value]
+
+    def __bool__(self) -> bool:
+        return self.exit_status == 0
+
+    def __eq__(self, other: object) -> bool:
+        # The terminal prints the name and JSON has the value, so users compare with both.
+        return isinstance(other, str) and str(other) in (self._name_, self._value_)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    __hash__ = str.__hash__
 
 
 AS_WRITTEN = "holds as written, but see"
@@ -71,6 +88,8 @@ class PropertyVerdict(Displayed):
     violation, or to the goal of a `sometimes`. For liveness it is a lasso with a shortest stem; its loop is the
     shortest fair one if the search for that is small enough. Among shortest traces, one that changes few cells is
     chosen; ``note`` says why if that was skipped.
+
+    It is true only if the property holds. So test an optional one with ``is None``.
     """
 
     name: str
@@ -88,6 +107,11 @@ class PropertyVerdict(Displayed):
     """The docstring of a property with a trace, and where it is declared. A result is printed without its machine."""
     is_varied: bool = field(default=False, kw_only=True, repr=False, compare=False)
     """Whether the trace is a run of a user's variation, to which the rules of the design may not apply."""
+    is_finding: bool = field(default=False, kw_only=True, repr=False, compare=False)
+    """Whether it answers "which property is violated?". It is then true, so ``if result.first_violation`` works."""
+
+    def __bool__(self) -> bool:
+        return self.is_finding or self.outcome is Outcome.HOLDS
 
     def __str__(self) -> str:
         headline = textwrap.fill(f"{self.outcome.name} {self.name}: {self.how}", 80, subsequent_indent="  ")
@@ -150,6 +174,11 @@ def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
     if slip is None or verdict.outcome is not Outcome.HOLDS:
         return verdict
     return replace(verdict, outcome=Outcome.UNKNOWN, how=f"{AS_WRITTEN} {slip.partition(': ')[0]}")
+
+
+def as_finding(violation: PropertyVerdict | None) -> PropertyVerdict | None:
+    """Return an equal verdict that is true, for a result's ``first_violation`` and ``leading_violation``."""
+    return None if violation is None else replace(violation, is_finding=True)
 
 
 def trace_rank(result: PropertyVerdict) -> tuple[bool, int]:
@@ -315,7 +344,10 @@ class Verdict:
 
     def scope_of(self, result: PropertyVerdict | None) -> ScopeVerdict | None:
         """Return the scope from which a merged verdict has taken ``result``."""
-        return next((part for part in self.scopes if any(result is own for own in part.verdict.properties)), None)
+        if result is None:
+            return None
+        original = self[result.name] if result.is_finding else result
+        return next((part for part in self.scopes if any(original is own for own in part.verdict.properties)), None)
 
     @property
     def scope_rows(self) -> list[tuple[str, str, str, str]]:
@@ -394,13 +426,13 @@ class Verdict:
 
         The trace of a `possible` or liveness property does not end in an evidently bad state.
         """
-        return min(traced_violations(self.properties), key=trace_rank, default=None)
+        return as_finding(min(traced_violations(self.properties), key=trace_rank, default=None))
 
     @property
     def leading_violation(self) -> PropertyVerdict | None:
         """The violation to show first. One that is known, or that a variation has only inherited, comes last."""
         further = self.draws.further if self.draws else ()
-        return leading_violation(self.properties, (*self.inherited_violations, *further), self.main)
+        return as_finding(leading_violation(self.properties, (*self.inherited_violations, *further), self.main))
 
     def __getitem__(self, name: str) -> PropertyVerdict:
         """The answer for one property. KeyError if there is none of that name."""

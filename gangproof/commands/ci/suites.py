@@ -90,11 +90,11 @@ def of_diff(subject: str, found: Diffed) -> Suite:
     """Return a case for each property, which passes unless the change made it worse, and one for the runs."""
     cases = []
     for each in found.properties:
-        verdict = each.new or each.old or found.old[each.name]
+        verdict = each.latest
         part = found.part_with(verdict)
         case = _property(part.machines[each.new is not None], verdict)
-        status = _STATUS[each.outcome.value]
-        message = f"{each.name}: {each.description}" + (f"; {each.new.how}" if each.new else "")
+        status = _STATUS[each.counts_as.value]
+        message = f"{each.name}: {each.description}" + (f"; {each.new.how}" if each.new is not None else "")
         message += f"; {found.where(part)}" if part.scope and status is not Status.PASSED else ""
         message += f". {remark}" if (remark := found.remark_on(each)) else ""
         if each.failures is not None and each.failures.added is not None:

@@ -82,7 +82,7 @@ def how_to_repeat(command: str) -> Section:
 def other_runs(verdict: Verdict) -> Iterator[Block]:
     """Yield the counterexamples that the answer only names, for a page."""
     for result in traced_violations(verdict.properties):
-        if result is verdict.leading_violation or result.trace is None:
+        if result == verdict.leading_violation or result.trace is None:
             continue
         title = f"A run that violates {result.name}"
         part = verdict.scope_of(result)
@@ -105,7 +105,7 @@ def _opening(verdict: Verdict, told: PropertyVerdict | None, shown: str | None, 
     if verdict.scopes and not verdict.has_chosen_sets:
         rest.append(Table(("scope", "verdict", "states", "what it tests"), verdict.scope_rows))
     if told is not None:
-        is_in_headline = told is told_violation(verdict, shown)
+        is_in_headline = told == told_violation(verdict, shown)
         sentences = [*_scope_text(verdict, told), *claim_sentences(told, is_in_headline=is_in_headline)]
         if is_in_headline and not rest:
             first += sentences
@@ -162,7 +162,7 @@ def headline(verdict: Verdict, shown: str | None = None, *, verbose: bool = Fals
     """
     c = verdict.coverage
     finding = f"{verdict.outcome.name}: {finding_text(verdict, shown)}"
-    if told_violation(verdict) and not verbose:
+    if told_violation(verdict) is not None and not verbose:
         return f"{finding}."
     if verdict.has_chosen_sets:
         return f"{finding} ({c.seconds + c.compile_seconds:.2f} s)."

@@ -58,7 +58,7 @@ def _shown(verdict: Verdict) -> str | None:
     """The plain command does not know which actions are missing, so it may lead with another violation."""
     stuck = any(result.missing_actions for result in verdict.properties)
     leading = verdict.leading_violation
-    return leading.name if leading and stuck and not leading.missing_actions else None
+    return leading.name if leading is not None and stuck and not leading.missing_actions else None
 
 
 def rows_of_ranges(

@@ -62,7 +62,7 @@ class Checked(Answer, Verdict):
             return Lines([])
         lines = str(self.manifests).splitlines()
         other, first = self.manifests.property, self.leading_violation
-        if shown is None and first and other != first.name:
+        if shown is None and first is not None and other != first.name:
             lines.append(f"That is not the counterexample above. To print it, add --property {other}.")
         return Lines(lines)
 
@@ -71,4 +71,4 @@ class Checked(Answer, Verdict):
         told = self.leading_violation if name is None else self[name]
         if told is not None and told.trace is None:
             raise UsageError(f"there is no trace; {told.name}: {told.how}")
-        return as_markdown(self, shown=name, command=self.commands.get(told.name) if told else None)
+        return as_markdown(self, shown=name, command=None if told is None else self.commands.get(told.name))

@@ -49,7 +49,7 @@ def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterato
         yield still_failing_briefly(found.part_with(found[name].new), name) if name else ""
         name, trace = None, part[healed[0]].healed_run
     elif name:
-        verdict = found[name].new or found.new[name]
+        verdict = found[name].latest
         part, trace = found.part_with(verdict), verdict.trace
         yield _scope(found, part)
         yield from failing_run(part, name)
@@ -158,7 +158,8 @@ def _scope(found: Difference, part: Difference) -> str:
 def _properties(found: Difference) -> Iterator[Block]:
     rows = []
     for change in found.notable:
-        rows.append((change.name, _status(change.old), _status(change.old_statement or change.new), change.description))
+        new = change.new if change.old_statement is None else change.old_statement
+        rows.append((change.name, _status(change.old), _status(new), change.description))
         if change.old_statement is not None:
             rows.append(("... as restated", "-", _status(change.new_statement), ""))
     yield Table(("property", "old", "new", "change"), rows)

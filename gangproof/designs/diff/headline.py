@@ -57,7 +57,7 @@ def finding(found: Difference, gains: Sequence[str]) -> str:
     unbroken = "no selected property broke" if found.new.selected else "no property broke"
     if found.broken_scopes and not found.has_no_effect:
         unbroken += " at these sizes"
-    left_out = [change.name for change in found.left_out if change.outcome is Outcome.VIOLATED]
+    left_out = [change.name for change in found.left_out if change.counts_as is Outcome.VIOLATED]
     redefined = [c.name for c in found.properties if c.is_redefined and not c.holds_only_as_restated]
     clauses = [*unhealed(found), *_refinement(found), unbroken, *_listed({"left out, and violated": left_out})]
     is_gain_first = label(found) == "BETTER" and not found.better
@@ -75,8 +75,8 @@ def _refinement(found: Difference) -> Iterator[str]:
 def _faults(found: Difference) -> Iterator[str]:
     """The properties whose verdicts have changed, and the parts of the change, that share the outcome."""
     outcome, groups = found.outcome, dict[str, list[str]]()
-    for change in (own.elsewhere or own for own in found.properties):
-        if change.outcome is not outcome or (change.is_still_violated and outcome is not Outcome.VACUOUS):
+    for change in (own.gravest for own in found.properties):
+        if change.counts_as is not outcome or (change.is_still_violated and outcome is not Outcome.VACUOUS):
             continue
         if change.is_lost and change.is_redefined and outcome is Outcome.VACUOUS:
             lead = "redefined, and not checked as it was:"

@@ -72,7 +72,9 @@ class ScopeSearch:
 
     def _broken_in(self, scope: Scope, ignored: set[str]) -> list[str]:
         """Building takes as long as searching, so the old machine is built only if it is needed."""
-        restated = {former(change.name): change.name for change in self.found.properties if change.old_statement}
+        restated = {
+            former(change.name): change.name for change in self.found.properties if change.old_statement is not None
+        }
         self._work_left -= cost_to_build(self.found.machines[1])
         if restated:
             new = with_old_statements(*machines_of(self.sides, scope), restated.values())

@@ -41,7 +41,7 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None, *, in_python: bool) 
     yield Lines([" ".join(cost_in_sound_sets(found.ranges))])
     yield _healed(found)
     if name := shown or found.leading_name:
-        part = found.part_with(found[name].new or found.new[name])
+        part = found.part_with(found[name].latest)
         yield Lines([f"{lead_in(found, name)}."])
         yield from failing_run(part, name, is_in_headline=True)
         yield _edits(part)

@@ -54,7 +54,7 @@ def remarks(found: DifferenceInRanges, *, in_python: bool) -> list[str]:
 def lead_in(found: DifferenceInRanges, name: str) -> str:
     """The sentence before the run of the property ``name``."""
     change = found[name]
-    part = found.part_with(change.new or found.new[name])
+    part = found.part_with(change.latest)
     place = where(found, part)
     if part.is_newly_accepted:
         return f"{name} is violated {place}, which only the old spec rejects"
@@ -66,7 +66,7 @@ def lead_in(found: DifferenceInRanges, name: str) -> str:
         return f"{name} fails in a run that the old spec lacks {place}"
     if change.is_still_violated:
         return f"{name} is still violated {place}"
-    if change.new and change.new.outcome is Outcome.VIOLATED:
+    if change.new is not None and change.new.outcome is Outcome.VIOLATED:
         return f"{name} {'breaks' if change.change is Change.BROKE else 'is violated'} {place}"
     return f"{name} is not violated {place}"
 
@@ -108,7 +108,9 @@ def _healed(found: DifferenceInRanges) -> list[str]:
 
 def _healed_as_redefined(found: DifferenceInRanges) -> list[str]:
     """The properties that may have healed only because they say less: their old statement was not checked."""
-    return [name for name in found.ranges.of(Kind.HEALED) if found.ranges.tally.example(name, Kind.UNCHECKED)]
+    return [
+        name for name in found.ranges.of(Kind.HEALED) if found.ranges.tally.example(name, Kind.UNCHECKED) is not None
+    ]
 
 
 def _reservations(found: DifferenceInRanges) -> Iterator[str]:

@@ -52,7 +52,7 @@ class Diffed(Answer, Difference):
 
     def remark_on(self, change: PropertyChange) -> str:
         """What became of a property in the other sets, for a report that has only the one of ``change``."""
-        return f"Elsewhere: {change.elsewhere.description}" if change.elsewhere else ""
+        return "" if change.elsewhere is None else f"Elsewhere: {change.elsewhere.description}"
 
     def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
         """With ranges, one row for each set."""

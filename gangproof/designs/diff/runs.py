@@ -24,7 +24,7 @@ _MAX_CALLS = 10
 def failing_run(part: Difference, name: str, *, is_in_headline: bool = False) -> Iterator[Block]:
     """Yield the new spec's run for the property ``name``. If the old spec fails too, say where it differs."""
     change = part[name]
-    verdict = change.new or part.new[name]
+    verdict = change.latest
     statement = "the old statement of " if verdict is change.old_statement else ""
     if statement and not is_in_headline:
         yield f"This run is about {name} as the old spec states it."
@@ -60,7 +60,7 @@ def healed_briefly(part: Difference, name: str, place: str = "") -> Block:
 
 def still_failing_briefly(part: Difference, name: str) -> str:
     """Return the new spec's run in a sentence."""
-    trace = (part[name].new or part.new[name]).trace
+    trace = part[name].latest.trace
     return "" if trace is None else f"{name} still fails {_calls(trace)}."
 
 

@@ -86,7 +86,7 @@ def _in_result(result: object) -> Iterator[Counterexample]:
                     yield _of_trace(violation.name, violation.trace, (part.verdict if part else result).parameters)
         case Difference():
             for change in result.counterexamples:
-                if change.new and (trace := change.new.trace):
+                if change.new is not None and (trace := change.new.trace):
                     parts = (part for part in result.scopes if _has_trace(part, trace))
                     yield _of_trace(change.name, trace, next(parts, result).new.parameters)
         case PropertyChange():
@@ -98,7 +98,7 @@ def _in_result(result: object) -> Iterator[Counterexample]:
 
 
 def _has_trace(part: Difference, trace: Trace) -> bool:
-    return any(change.new and change.new.trace is trace for change in part.properties)
+    return any(change.new is not None and change.new.trace is trace for change in part.properties)
 
 
 def _of_trace(violated: str, trace: Trace, parameters: Mapping[str, Any]) -> Counterexample:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Final
+from typing import Any
 
 from gangproof.designs.drivers.answer import document
 from gangproof.designs.drivers.failures import Failure, Saved
@@ -13,8 +13,7 @@ from gangproof.designs.drivers.untaken import Untaken
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
 from model.language import Machine
-
-_EXIT_STATUS: Final = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
+from model.results.verdict import Outcome
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +114,7 @@ class FuzzedDriver(Answer):
     @property
     def exit_status(self) -> int:
         """0 only for a pass."""
-        return _EXIT_STATUS[self.outcome]
+        return self.outcome.exit_status
 
     @property
     def warnings(self) -> tuple[str, ...]:
@@ -123,16 +122,16 @@ class FuzzedDriver(Answer):
         return self.machine.warnings
 
     @property
-    def outcome(self) -> str:
-        """``violated``, ``unknown``, ``vacuous`` if nothing was compared or a goal was missed, or ``passed``."""
+    def outcome(self) -> Outcome:
+        """VIOLATED, UNKNOWN, VACUOUS if nothing was compared or a goal was missed, or PASSED."""
         if self.failure:
-            return "violated"
+            return Outcome.VIOLATED
         if self.reason:
-            return "unknown"
+            return Outcome.UNKNOWN
         if self.missed_goal:
-            return "vacuous"
+            return Outcome.VACUOUS
         is_checked = self.is_replay and self.inputs and self.has_urgent  # the right answer may be no step at all
-        return "passed" if self.steps or self.observations or is_checked else "vacuous"
+        return Outcome.PASSED if self.steps or self.observations or is_checked else Outcome.VACUOUS
 
     def failure_json(self) -> str:
         """Return the failing inputs as driver-run/v1."""

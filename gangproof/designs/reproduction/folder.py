@@ -21,7 +21,7 @@ from gangproof.designs.reproduction.trial import tried
 from gangproof.output.text import counted, paragraph
 from gangproof.runtime.files import write_directory
 from model.language import Machine
-from model.results.verdict import Outcome, PropertyVerdict, Verdict
+from model.results.verdict import Outcome, PropertyVerdict, Verdict, trace_rank, traced_violations
 from model.results.wording import typed
 from reference.manifests import load
 
@@ -120,9 +120,7 @@ def _as_code(text: str) -> str:
 
 
 def _violations(verdict: Verdict) -> Iterator[PropertyVerdict]:
-    while first := verdict.first_violation:
-        yield first
-        verdict = replace(verdict, properties=tuple(each for each in verdict.properties if each is not first))
+    yield from sorted(traced_violations(verdict.properties), key=trace_rank)
 
 
 def _best_plan(designs: Designs, violated: list[PropertyVerdict]) -> Plan:

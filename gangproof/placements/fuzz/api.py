@@ -22,6 +22,7 @@ from gangproof.runtime.files import OutputKind, check_outputs, write_files
 from gangproof.runtime.progress import counting, shows_progress
 from gangproof.runtime.user_files import isolating
 from model.explore.hypothesis_home import hypothesis_in_cache
+from model.results.verdict import Outcome
 from reference.cluster import Cluster
 from reference.cluster.features import RULES, Feature
 from reference.external.properties import parse_properties
@@ -83,16 +84,16 @@ class Fuzzed(Answer):
     @property
     def exit_status(self) -> int:
         """That of the ``outcome``."""
-        return {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}[self.outcome]
+        return self.outcome.exit_status
 
     @property
-    def outcome(self) -> str:
-        """``violated``, ``unknown`` if the time limit was reached, ``vacuous`` if no pod was placed, or ``passed``."""
+    def outcome(self) -> Outcome:
+        """VIOLATED, UNKNOWN if the time limit was reached, VACUOUS if no pod was placed, or PASSED."""
         if self.failure:
-            return "violated"
+            return Outcome.VIOLATED
         if self.is_cut_short:
-            return "unknown"
-        return "passed" if self.has_placed else "vacuous"
+            return Outcome.UNKNOWN
+        return Outcome.PASSED if self.has_placed else Outcome.VACUOUS
 
     @property
     def cluster(self) -> Cluster | None:

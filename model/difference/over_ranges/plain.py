@@ -110,7 +110,7 @@ def _hints(found: Difference) -> Iterator[Fact]:
 
 def _limits_reached(found: Difference) -> Iterator[str]:
     """Yield the limits that came after the searches: in a check of liveness, or in the comparison of runs."""
-    for result in (result for change in found.properties for result in (change.old, change.new) if result):
+    for result in (result for change in found.properties for result in (change.old, change.new) if result is not None):
         if bare_outcome(result) is Outcome.UNKNOWN and not result.how.endswith(STOPS_AT_INVALID_STEP):
             yield result.how
     yield from (runs.why for runs in found.comparisons if runs.outcome is Outcome.UNKNOWN and runs.why != SLIP)

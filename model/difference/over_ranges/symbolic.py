@@ -175,4 +175,4 @@ class _Paths:
 def _worse(own: _ByOutcome, as_before: _ByOutcome) -> _ByOutcome:
     """As in a plain diff, the old statement decides unless it holds or the new one is violated."""
     is_own = own[Outcome.VIOLATED] | as_before[Outcome.HOLDS]
-    return {outcome: is_own.ite(own[outcome], as_before[outcome]) for outcome in Outcome}
+    return {outcome: is_own.ite(own[outcome], as_before[outcome]) for outcome in own}

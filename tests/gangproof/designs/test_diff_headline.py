@@ -170,7 +170,7 @@ def test_the_run_of_a_main_property_comes_before_a_shorter_one():
     new = gangproof.vary(pool, quota=3).drop_guard("take", "has_slot").drop_guard("take", "has_quota")
     found = gangproof.diff(new)
     assert [change.name for change in found.violations[:2]] == ["within_slots", "within_quota"]
-    assert found.leading_violation.name == "within_quota"
+    assert found.leading_name == "within_quota"
     assert found.reason.index("within_quota") < found.reason.index("within_slots")
     for text in forms(found):
         assert "within_quota" in text.partition("This run violates")[2][:20]
@@ -215,6 +215,6 @@ def test_a_repair_of_the_fairness_gets_a_verdict_on_both_statements(fairness, sc
     row = gangproof.to_json(found)["properties"][0]
     assert (row["new"], row["old_statement"], row["new_statement"]) == ("violated", "violated", verdict)
     assert gangproof.check(repair, scopes=scopes).outcome.value == verdict
-    assert (found.leading_violation is None) == ("holds" in found.reason) == (verdict == "holds")
+    assert (found.leading_name is None) == ("holds" in found.reason) == (verdict == "holds")
     for text in forms(found):
         assert verdict in text.rpartition("as restated")[2][:60]

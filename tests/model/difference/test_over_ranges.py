@@ -87,7 +87,7 @@ def row_of(point, found):
 
 def outcome_of(changes):
     """A fault in any set counts, and so does a use in any."""
-    outcomes = {change.outcome for change in changes}
+    outcomes = {change.counts_as for change in changes}
     if any(change.new.outcome in (Outcome.HOLDS, Outcome.VIOLATED) for change in changes):
         outcomes.discard(Outcome.VACUOUS)
     return worst(outcomes)
@@ -105,7 +105,7 @@ def compare_headline(found, plain, admitted):
         words = set(map(word_of, changes))
         outcome = Outcome.VIOLATED if name in admitted else outcome_of(changes)
         outcomes.add(outcome)
-        assert found[name].outcome is outcome
+        assert found[name].counts_as is outcome
         assert (name in found.broke) == ("broke" in words or name in admitted)
         if name not in found.broke:
             assert (name in found.worse) == ("worse" in words)
