@@ -12,7 +12,7 @@ from gangproof.output.notebook import Displayed
 from gangproof.runtime.errors import UnknownKeyError
 from model.language.machine.out_of_date import Note, first_out_of_date
 from model.language.terms.properties import DOES_NOT_APPLY
-from model.results.json_types import MainJson, PropertyJson, TraceJson, VerdictJson
+from model.results.json_types import MainJson, OutcomeJson, PropertyJson, TraceJson, VerdictJson
 from model.results.trace import Trace
 
 if TYPE_CHECKING:
@@ -36,6 +36,11 @@ class Outcome(enum.StrEnum):
     UNKNOWN = "unknown"
     VACUOUS = "vacuous"
     PASSED = "passed"
+
+    if TYPE_CHECKING:  # for the typed JSON of a spec's verdicts, which are never PASSED
+
+        @property
+        def value(self) -> OutcomeJson: ...
 
     @property
     def exit_status(self) -> int:
@@ -352,7 +357,7 @@ class Verdict:
     @property
     def scope_rows(self) -> list[tuple[str, str, str, str]]:
         """The name, verdict, number of states and purpose of each scope, as text."""
-        rows = []
+        rows: list[tuple[str, str, str, str]] = []
         for part in self.scopes:
             outcome = part.verdict.outcome
             # What one scope does not reach is no fault if another reaches it.
