@@ -49,12 +49,8 @@ class Arrivals:
     def shapes(self) -> dict[str, GangStatus]:
         """One gang of each shape, by name. Gangs with more pods come first, as they block each other sooner."""
         found: dict[object, GangStatus] = {}
-        for each in filter(_can_be_copied, self._batch):
-            gang = each.definition
-            groups = tuple((g.min_member, g.max_pods, g.min_resource, g.constraints) for g in gang.task_groups)
-            found.setdefault(
-                (gang.queue, gang.user, gang.priority, gang.style, gang.is_gang, gang.min_members, groups), each
-            )
+        for gang in filter(_can_be_copied, self._batch):
+            found.setdefault(_shape_of(gang.definition), gang)
         ranked = sorted(found.values(), key=lambda each: -sum(group.max_pods for group in each.definition.task_groups))
         return {each.name: each for each in ranked}
 
@@ -72,13 +68,7 @@ class Arrivals:
     @property
     def may_run_in_part(self) -> bool:
         """Whether a shape may get some pods and wait for others, even if the scheduler binds its minimum at once."""
-        return any(
-            sum(group.max_pods for group in each.definition.task_groups) > each.minimum
-            or any("spark-role" in group.neighbours.label_map for group in each.definition.task_groups)
-            or (each.controller is not None and bool(each.controller.late))
-            or (not each.definition.is_gang and each.minimum > 1)
-            for each in self._batch
-        )
+        return any(map(may_run_in_part, self._batch))
 
     @cached_property
     def idle(self) -> Cluster:
@@ -252,6 +242,27 @@ class Arrivals:
     def _left(self, queue: str, maximum: Resources) -> dict[str, int]:
         used = self.idle.queue_usage(queue) if maximum else maximum
         return {name: limit - used.amount(name) for name, limit in maximum.items()}
+
+
+def may_run_in_part(gang: GangStatus) -> bool:
+    """Return whether a gang may get some pods and wait for others, even if its minimum is bound all at once."""
+    groups = gang.definition.task_groups
+    is_elastic = sum(group.max_pods for group in groups) > gang.minimum
+    is_spark = any("spark-role" in group.neighbours.label_map for group in groups)
+    has_late_pods = gang.controller is not None and bool(gang.controller.late)
+    is_placed_singly = not gang.definition.is_gang and gang.minimum > 1
+    return is_elastic or is_spark or has_late_pods or is_placed_singly
+
+
+def _shape_of(gang: Application) -> object:
+    """Return all that decides where and when a gang's pods are placed, and whom they evict."""
+    groups = tuple(
+        (group.min_member, group.max_pods, group.min_resource, group.constraints, group.priority, group.topology)
+        for group in gang.task_groups
+    )
+    rank = (gang.queue, gang.user, gang.priority, gang.can_preempt)
+    size = (gang.min_members, gang.min_resources, groups)
+    return rank, size, gang.style, gang.is_gang, gang.topology, gang.composites
 
 
 def _most_gangs(queue: Queue, used: set[str], enough: int) -> int:

@@ -53,7 +53,7 @@ class _Prover:
 
     def answer(self, now: Result) -> Result:
         question = now.question
-        if now.by_design and not (question is Question.DEADLOCK and self._may_be_partial):
+        if now.by_design:
             return replace(now, caveats=())
         if question is Question.NEVER_STARTS and (policies := policy_doubts(self._arrivals.cluster)):
             return Result(question, Verdict.UNKNOWN, policies[0].text)  # a new gang has yet to make every request
@@ -100,7 +100,7 @@ class _Prover:
         return f"each shape starts on the idle cluster, and {reason}; by induction, all gangs start"
 
     def _no_deadlock(self, lone_gangs_too: bool) -> str:
-        if not self._may_be_partial and self._verified(Question.DEADLOCK, self._pairs, _LIKELY_STATES).by_design:
+        if not self._may_be_partial and self._verified(Question.DEADLOCK, self._pairs, _LIKELY_STATES).rests_on_rule:
             return "no gang is ever partly placed"
         if not lone_gangs_too and self._arrivals.admits_one_at_a_time():
             return "no gang is admitted while another lacks pods"
@@ -113,9 +113,7 @@ class _Prover:
     @cached_property
     def _may_be_partial(self) -> bool:
         """Whether a gang can be placed in part, or lose a part."""
-        if self._arrivals.may_run_in_part or not self._arrivals.shapes:
-            return self._arrivals.may_run_in_part
-        return self._arrivals.may_evict() and self._rules.evicts()
+        return self._arrivals.may_run_in_part or (self._arrivals.may_evict() and self._rules.evicts())
 
     @cached_property
     def _pairs(self) -> dict[str, int]:

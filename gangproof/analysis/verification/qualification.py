@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from gangproof.analysis.by_design import holds_by_design
 from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.separate_jobs import SeparateJobs
 from gangproof.analysis.support import Support, is_deliberate, is_permanent, unhealthy_nodes
@@ -45,7 +46,7 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     unsure = (each for each in analysis.model.workloads.values() if each.lifetime is not Lifetime.SERVICE)
     uncertain = {name for each in unsure for name in (each.name, *each.gangs)}
     every = (*result.caveats, *_assumptions(result, rules, list(holds), uncertain), *analysis.caveats)
-    return replace(result, caveats=tuple(dict.fromkeys(every)))
+    return replace(result, caveats=tuple(dict.fromkeys(every)), by_design=holds_by_design(result, analysis))
 
 
 def _lasting_holds(analysis: Analysis) -> dict[str, Reason]:
@@ -174,7 +175,7 @@ def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: s
     now, question = rules.inventory, result.question
     if question is Question.QUOTA:
         return
-    if held and not result.by_design:
+    if held and not result.rests_on_rule:
         yield Caveat("on hold", f"{listed(held, 'is', 'are')} on hold and assumed to stay so")
     if result.violations and question is not Question.BELOW_MINIMUM:
         if services := sorted(now.services - uncertain):
@@ -195,7 +196,7 @@ def _assumptions_of_holding(result: Result, rules: Rules) -> Iterator[Caveat]:
         yield Caveat("no minimum", f"{listed(names, 'declares', 'declare')} no minimum, and may lose needed pods")
     rivals = now.waiting.keys() - now.services if len(now.waiting) > 1 else ()
     unclear = [name for name in (*now.running, *sorted(rivals)) if _looks_long_running(rules, name)]
-    if unclear and not result.by_design and now.waiting.keys() & rules.contended:
+    if unclear and not result.rests_on_rule and now.waiting.keys() & rules.contended:
         yield Caveat("services", f"{listed(unclear, 'is', 'are')} assumed to finish, but may be long-running")
 
 

@@ -82,7 +82,9 @@ class Result:
     verdict: Verdict
     summary: str
     by_design: bool = False
-    """It holds for any workload under this scheduler configuration."""
+    """It holds for any ordinary gangs under this configuration. by_design.py says which those are."""
+    rests_on_rule: bool = False
+    """Its proof is a rule of the scheduler, such as binding a gang all at once, and does not count the room."""
     violations: tuple[Violation, ...] = ()
     caveats: tuple[Caveat, ...] = ()
     depends_on_order: bool = False
