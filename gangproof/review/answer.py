@@ -111,6 +111,7 @@ def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool) 
     for each in (each for each in known if each.numbers[0] <= count):
         yield f"{each.label}: {describe(each.fixes[0], verbose=verbose) if each.fixes else each.why_none}"
     yield from _other_fixes(review, found, verbose)
+    yield from review.fixes.untried if review.fixes else ()
     if not found and any(row.diagnosis and row.diagnosis.likely for row in review.waiting):
         yield "To see why each gang waits, run gangproof explain-pending."
     if all(each.is_loop for each in found) or known or not isinstance(review.subject.question, Cluster):

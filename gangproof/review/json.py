@@ -126,7 +126,7 @@ _SUGGESTION = View(
 _PROBLEM = View(
     "Problem",
     "A violated check or a pending gang, with its fixes. complete is false if the search ran out of time.",
-    "problem.gangs problem.complete problem.only_waits",
+    "problem.gangs problem.complete problem.only_waits problem.untried",
     check="problem.question",
     alternatives=each("alternatives", _FIX),
     likely_alternatives=each("likely", _LIKELY_FIX),

@@ -114,6 +114,7 @@ class Forecast:
         self._results = {each.question: each for each in known}
         self._pending = None if pending is None else tuple(pending)
         self._single: dict[str, Diagnosis | None] = {}
+        self._reviewed: set[Question] = set()
         self.timed_out: set[Question | str] = set()
         """The questions and the gangs whose search the time limit stopped."""
 
@@ -141,6 +142,31 @@ class Forecast:
         found = verify(self.cluster, questions=(question,), time_limit=seconds, analysis=analysis)
         self.timed_out = self.timed_out - {question} | {*found.timed_out}
         self._results[question] = found[question]
+        self._reviewed.discard(question)
+
+    def review_again(self, questions: Collection[Question]) -> None:
+        """Answer the undecided questions as a plain review of the changed input would, and keep any worse answer.
+
+        A trial takes fewer sample runs than a review, and its rollout rules out some shortcuts. So it can miss a
+        violation that the user would see right after applying the fix.
+        """
+        unproved = [
+            question
+            for question in questions
+            if question not in self._reviewed and self.result(question).verdict is Verdict.UNKNOWN
+        ]
+        if not unproved:
+            return
+        self._reviewed.update(unproved)
+        review = verify(self.cluster, questions=unproved, time_limit=self._seconds)
+        for result in review.results:
+            question = result.question
+            if result.verdict is Verdict.VIOLATED:
+                self._results[question] = result
+            elif question in review.timed_out and result.verdict is not Verdict.HOLDS:
+                # The user's review has more time, and may still find a violation.
+                self._results[question] = replace(self._results[question], likely=None)
+                self.timed_out.add(question)
 
     def _prospects(self, gangs: Collection[str] | None) -> Prospects:
         analysis = self.analysis

@@ -210,6 +210,7 @@ def _introduction(problem: Problem, fixes: Fixes) -> Iterator[str]:
             if problem.is_outlook_unknown
             else "This gang only waits, and needs no fix. These changes would start it now."
         )
+    yield from map(paragraph, problem.untried)
     if not problem.offered and (others := fixes.also_resolving(problem)):
         yield paragraph(f"A fix of another problem resolves this too. {describe(others[0])}")
         return

@@ -105,6 +105,8 @@ class Problem:
     """Further changes that resolve it only if an autoscaler adds nodes of a kind that the input does not show."""
     occupants: tuple[str, ...] = ()
     """The pods outside the queues, such as services, on nodes that an ``unplaceable`` pod would fit without them."""
+    untried: tuple[str, ...] = ()
+    """A sentence for each usual remedy that could not be tried, with what the input lacks for it."""
 
     @property
     def offered(self) -> tuple[Fix, ...]:
@@ -124,6 +126,11 @@ class Fixes:
     problems: tuple[Problem, ...] = ()
     base: Path = Path()
     is_quick: bool = False
+
+    @property
+    def untried(self) -> tuple[str, ...]:
+        """The sentences about usual remedies that could not be tried, each once."""
+        return tuple(dict.fromkeys(sentence for problem in self.problems for sentence in problem.untried))
 
     def also_resolving(self, problem: Problem) -> tuple[Fix, ...]:
         """Return the verified fixes of other problems that resolve this one too."""

@@ -34,13 +34,10 @@ _TRIAL_SECONDS: Final = 3.0
 """One undecidable candidate must not use up the time of all the others."""
 _GRACE: Final = 0.1
 """The share of the time limit by which the last trial may exceed it."""
-_WORK_FOR_WAITING: Final = 2_000
-"""In a large cluster without problems, the nodes and pods of all trials for gangs that only wait."""
-_WORK_FOR_ALTERNATIVES: Final = 500
-"""The limit on the number of gangs that only wait, times the size of the cluster. Above it, each gets one fix.
-
-Alternatives for the first few gangs would use up the time, and leave the others without a fix.
-"""
+_FEW_WAITING: Final = 3
+"""Gangs that only wait get fixes unasked if there are at most so many. On a busy cluster, waiting is no problem."""
+_WORK_FOR_WAITING: Final = 500
+"""They also get none if their number, times the cluster's nodes and pods, is above this. That would take a minute."""
 
 
 def fixes_of(
@@ -55,7 +52,7 @@ def fixes_of(
 ) -> Fixes:
     """Search for fixes of each violated check and of each pending gang. Nothing is written.
 
-    The ``gangs`` come first. Other gangs that only have to wait come last, or not at all with ``skip_waiting``.
+    The ``gangs`` come first. A few gangs that only have to wait come last, or not at all with ``skip_waiting``.
     ``quick`` skips all other gangs, and stops at the first fix of each check. Traces and native files have no settings
     to change, and give no problems. The caller may have the input's verdicts and all its diagnoses.
     """
@@ -83,14 +80,11 @@ def fixes_of(
     if not (quick or skip_waiting):
         trials.deadline = deadline
         waiting = list(waiting_goals(before, {goal.gang for goal in goals}))
-        if not trials.is_small:
-            search, trials.allowed = _Search(trials, quick, cutoff), 0 if goals else _WORK_FOR_WAITING // trials.size
-        elif len(waiting) * trials.size > _WORK_FOR_ALTERNATIVES:
-            search = _Search(trials, quick=True, cutoff=cutoff)
-            waiting = [replace(goal, is_one_of_many=True) for goal in waiting]
+        is_searched = len(waiting) <= _FEW_WAITING and len(waiting) * trials.size <= _WORK_FOR_WAITING
         for goal in waiting:
+            problem = search.solve(goal) if is_searched else Problem(None, (goal.gang,), only_waits=True)
             is_unknown = before.diagnoses[goal.gang].outlook is Outlook.UNKNOWN
-            problems.append(replace(search.solve(goal), is_outlook_unknown=is_unknown))
+            problems.append(replace(problem, is_outlook_unknown=is_unknown))
     return Fixes(tuple(problems), trials.base, quick)
 
 
@@ -150,15 +144,20 @@ class _Search:
     def _meets(self, goal: Goal, trial: Trial, *, needs_proof: bool = False, pods_left: int | None = None) -> bool:
         """The acceptance test of all remedies. At most ``pods_left`` waiting pods of its gangs may stay pending."""
         obstacle = self._trials.obstacle(goal, trial)
-        if obstacle and (needs_proof or not (obstacle.orders and self._offers_likely)):
+        if obstacle and self._is_likely(obstacle) and not needs_proof:
+            trial.after.review_again(goal.deciding_questions)
+            obstacle = self._trials.obstacle(goal, trial)
+        if obstacle and (needs_proof or not self._is_likely(obstacle)):
             return False
         return pods_left is None or self._trials.pods_left(goal, trial)[0] <= pods_left
+
+    def _is_likely(self, obstacle: Obstacle) -> bool:
+        """Return whether a change that meets this obstacle may still be offered, as one that is not proved."""
+        return self._offers_likely and obstacle.orders > 0
 
     def solve(self, goal: Goal) -> Problem:
         """Return the problem of an unmet goal, with its fixes."""
         trials = self._trials
-        if not (trials.allowed or self._solutions):
-            return Problem(None, (goal.gang,), only_waits=True)
         first = trials.obstacle(goal)
         assert first is not None
         assert first.scope is not None
@@ -227,6 +226,7 @@ class _Search:
             goal.only_waits,
             likely=tuple(each for each in best if each.orders_tried and not each.assumptions),
             suggestions=tuple(each for each in best if each.assumptions),
+            untried=tuple(remedies.untried()),
             occupants=occupants(scope.cluster, [group for name, group in too_large if name in names]),
         )
 
@@ -241,10 +241,10 @@ class _Search:
         assert first.scope is not None
         yield (reused := self._reused(goal, set(first.scope.causes)))
         is_proved = any(self._meets(goal, each, needs_proof=True) for each in reused)
-        # A named gang gets its own alternatives too. One of many gets here only if no shared fix is good enough.
-        if is_proved and trials.is_small and not (_is_for_named_gang(goal) or goal.is_one_of_many):
+        # A named gang gets its own alternatives too.
+        if is_proved and trials.is_small and not _is_for_named_gang(goal):
             return
-        if not trials.allowed or clock() >= self._cutoff:
+        if clock() >= self._cutoff:
             raise OutOfTime
         if local := self._found_in_part(goal, first.scope):
             yield local
@@ -258,7 +258,7 @@ class _Search:
         deadlocked = set(trials.before.result(Question.DEADLOCK).gangs)
         is_shared = gangs <= deadlocked and Question.DEADLOCK not in goal.questions
         solutions = [(t, own) for t, own in self._solutions if not t.part or gangs <= t.part.names.keys()]
-        takes_any = not trials.is_small or goal.is_one_of_many
+        takes_any = not trials.is_small
         earlier = (t for t, own in solutions if takes_any or own == gangs or (is_shared and gangs <= own))
         if (reused := [each for each in earlier if self._meets(goal, each)]) or not goal.questions:
             return reused
@@ -275,7 +275,7 @@ class _Search:
         candidates = Candidates(trials, goal, first)
         for candidate in candidates:
             own_goal, (values, obstacle, left) = candidate.goal, self._attempt(candidate)
-            if obstacle is None or (obstacle.orders and self._offers_likely):
+            if obstacle is None or self._is_likely(obstacle):
                 is_enough = partial(self._meets, own_goal, needs_proof=obstacle is None, pods_left=left)
                 values, trial = smallest(trials, values, is_enough)
                 if not self._quick:
@@ -333,9 +333,12 @@ class _Search:
             if isinstance(trial := trials.run(changes_of(values)), str):
                 last = _Attempt(values, Obstacle(trial))
                 continue
-            last = _Attempt(values, obstacle := trials.obstacle(candidate.goal, trial))
-            if self._meets(candidate.goal, trial):
-                accepted.append(_Attempt(values, obstacle, left := trials.pods_left(candidate.goal, trial)[0]))
+            is_met = self._meets(candidate.goal, trial)
+            obstacle = trials.obstacle(candidate.goal, trial)
+            last = _Attempt(values, obstacle)
+            if is_met:
+                left = trials.pods_left(candidate.goal, trial)[0]
+                accepted.append(_Attempt(values, obstacle, left))
                 if not (obstacle or left):
                     break
             if obstacle and obstacle.is_timeout:

@@ -71,7 +71,11 @@ def smallest(trials: Trials, values: Values, is_enough: Callable[[Trial], bool])
                 if values[i][1] <= _FEW_STEPS:  # alternatives, of which a later one need not include the earlier
                     any(accepts({i: step}) for step in range(values[i][1]))
                 elif not accepts({i: 0}):
-                    bisect.bisect_left(range(1, values[i][1]), True, key=partial(accepts_step, i))
+                    # From below: a step that is too small is refuted by one cycle, and a large one is slow to verify.
+                    step = 1
+                    while trials.is_small and step < values[i][1] and not accepts({i: step}):
+                        step *= 2
+                    bisect.bisect_left(range(values[i][1]), True, lo=step // 2 + 1, key=partial(accepts_step, i))
     except OutOfTime:
         pass  # what was accepted so far is verified, and the next trial ends the search
     return values, best

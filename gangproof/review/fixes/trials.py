@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -11,6 +10,7 @@ from typing import Final
 
 from gangproof.analysis.conditions import Condition
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.editing.edits import address
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.text import NotEditable
 from gangproof.analysis.lasting import lasting
@@ -52,8 +52,12 @@ class Goal:
     deadlocked: tuple[str, ...] = ()
     """These must not all stay blocked. One gang that holds the only slot for ever is no deadlock, but no fix either."""
     only_waits: bool = False
-    is_one_of_many: bool = False
-    """If many gangs only wait, they share fixes. A change that evicts at once is left out, as it is slow to verify."""
+
+    @property
+    def deciding_questions(self) -> set[Question]:
+        """The checks whose violation can show that the goal is not met."""
+        about_starting = (Question.DEADLOCK, Question.NEVER_STARTS) if self.to_start else ()
+        return {*self.questions, *about_starting}
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,9 +161,9 @@ class Trials:
         self.remedies = remedies_of(cluster)
         self.size, self.is_small = size_of(cluster), is_small(cluster)
         self.base = base_directory([root.document.file for root in before.source.collection.documents])
-        self.allowed = sys.maxsize
-        """How many more trials may run."""
         self._tried: dict[tuple[str, ...], Trial | str] = {}
+        self._stages: dict[object, Model] = {}
+        """Adding 16 nodes passes through the same clusters as adding 8, and a model remembers its cycles."""
 
     def on(self, source: Source) -> Trials:
         """Return the trials on a part of the input, with the same limit for each."""
@@ -171,9 +175,8 @@ class Trials:
         key = tuple(sorted(each.text for each in changes))
         if (known := self._tried.get(key)) is not None:
             return known
-        if clock() >= self.deadline or not self.allowed:
+        if clock() >= self.deadline:
             raise OutOfTime
-        self.allowed -= 1
         found = self._run(changes)
         if len(self._tried) * self.size < _MAX_CACHED:
             self._tried[key] = found
@@ -227,18 +230,28 @@ class Trials:
         return self.remedies.remembering(self.before.source, as_changed(cluster), restarted)
 
     def _rollout(self, plan: Plan, last: Model) -> Rollout:
-        source = self.before.source
         paused = {work.gang for each in plan.changes for work in (*each.resubmits, *each.requeues)}
 
-        def build(stage: Stage) -> Model:
-            cluster = source.changed(stage.edits, stage.additions).cluster
-            cluster = self.remedies.remembering(source, cluster, paused - stage.to_stop)
-            return Model(cluster, scheduler_of(default_policy(cluster), None))
-
-        between = (Version(partial(build, each), each.to_stop, each.waits, each.is_looser) for each in plan.stages())
+        between = [
+            Version(partial(self._model_at, stage, paused - stage.to_stop), stage.to_stop, stage.waits, stage.is_looser)
+            for stage in plan.stages()
+        ]
         versions = [Version(lambda: self.before.analysis.model, paused), *between, Version(lambda: last)]
         restarts = any("restart" in step.words for step in plan.steps())
         return Rollout(versions, self.before.backing_off - paused, restarts=restarts)
+
+    def _model_at(self, stage: Stage, restarted: set[str]) -> Model:
+        """Return the model of the cluster after some of a fix's steps."""
+        edits = [(address(edit), edit.path, edit.value) for edit in stage.edits]
+        key = (repr((edits, stage.additions)), frozenset(restarted))
+        if key not in self._stages:
+            if len(self._stages) * self.size >= _MAX_CACHED:
+                self._stages.clear()
+            source = self.before.source
+            cluster = source.changed(stage.edits, stage.additions).cluster
+            cluster = self.remedies.remembering(source, cluster, restarted)
+            self._stages[key] = Model(cluster, scheduler_of(default_policy(cluster), None))
+        return self._stages[key]
 
     def resume_checks(self, trial: Trial) -> None:
         """Give half of the remaining time to each check that held before the trial, and has run out of time after it.
@@ -273,9 +286,6 @@ class Trials:
 
     def _obstacles(self, goal: Goal, trial: Trial | None) -> Iterator[Obstacle]:
         after = trial.after if trial else self.before
-        if goal.is_one_of_many and (victims := after.victims - self.before.victims):
-            text = f"{sample(sorted(victims))} would be evicted. Only --gang tries such a change further"
-            yield Obstacle(text, is_timeout=True)
         if goal.gang:
             if (name := trial.names.get(goal.gang) if trial else goal.gang) is None:
                 if goal.gang not in self.before.leaks:

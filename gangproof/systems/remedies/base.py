@@ -94,6 +94,10 @@ class Remedies:
         """Yield the usual remedies that are not worth a trial in this cluster, each with why."""
         return iter(())
 
+    def untried(self) -> Iterator[str]:
+        """Yield a sentence for each usual remedy that cannot be tried, with what the input lacks for it."""
+        return iter(())
+
     def groups_to_place(self) -> list[TaskGroup]:
         """Return the pods that new nodes are for. Against evictions, those are the pods that evict."""
         scope = self.scope

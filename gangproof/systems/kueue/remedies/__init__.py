@@ -56,6 +56,11 @@ class KueueRemedies(Remedies):
     def _objects(self) -> KueueObjects:
         return KueueObjects(self.scope)
 
+    @property
+    def _may_overfill(self) -> bool:
+        """Whether the problem can come from admitting more than the nodes hold."""
+        return self.scope.question in (Question.DEADLOCK, Question.BELOW_MINIMUM) or len(self.scope.holders) > 1
+
     @cached_property
     def _is_unplaced(self) -> bool:
         """Whether a gang has quota or gets it, and then finds no nodes."""
@@ -65,7 +70,7 @@ class KueueRemedies(Remedies):
     def _against_overfilling(self) -> Iterator[Remedy]:
         """Yield the ways to keep Kueue from admitting more than the nodes can run."""
         scope, kueue = self.scope, self._objects
-        may_overfill = scope.question in (Question.DEADLOCK, Question.BELOW_MINIMUM) or len(scope.holders) > 1
+        may_overfill = self._may_overfill
         if scope.question is not Question.QUOTA:
             one_at_a_time = self.with_restarts(list(self.safeguards()) if may_overfill else [])
             needs_topology = may_overfill or self._is_unplaced
@@ -181,6 +186,14 @@ class KueueRemedies(Remedies):
         text = f"requeue Workload {workload.full_name}"
         evicts = (gang,) if work.running else ()
         return Change(text, Risk.WORKLOAD, steps=steps, effects=tuple(effects), evicts=evicts, requeues=(work,))
+
+    def untried(self) -> Iterator[str]:
+        """A Topology is the usual remedy for gangs that get quota but no nodes."""
+        if self.scope.question is Question.QUOTA or not self._may_overfill:
+            return
+        lacking = placement.lacking_for_topology(self._objects)
+        if lacking:
+            yield f"The usual remedy, topology-aware scheduling, was not tried: {lacking}."
 
     def ruled_out(self) -> Iterator[tuple[str, str]]:
         """Some controllers ask for resources that only count their work. Their pods are not in the Workload."""

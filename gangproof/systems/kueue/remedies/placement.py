@@ -42,6 +42,21 @@ def topology_awareness(kueue: KueueObjects) -> Iterator[Setting]:
     yield one_of(Change(text, Risk.SCHEDULER, tuple(edits), added, steps))
 
 
+def lacking_for_topology(kueue: KueueObjects) -> str:
+    """Return what keeps ``topology_awareness`` from being tried, or "" if nothing does."""
+    flavors = _flavors_without_topology(kueue)
+    return _lacking_labels(flavors, kueue.scope.cluster.nodes) if flavors else ""
+
+
+def _lacking_labels(flavors: Sequence[Object], nodes: Sequence[Node]) -> str:
+    if any(HOSTNAME not in node.labels for node in nodes):
+        return f"every node needs the label {HOSTNAME}"
+    unlabelled = [flavor.name for flavor in flavors if not section(flavor.spec, "nodeLabels").mapping()]
+    if unlabelled and any(node.labels.get(_OS) != "linux" for node in nodes):
+        return f"ResourceFlavor {unlabelled[0]} needs nodeLabels, or every node the label {_OS}=linux"
+    return ""
+
+
 def _flavors_without_topology(kueue: KueueObjects) -> list[Object]:
     scope = kueue.scope
     gangs = scope.gangs if scope.is_present else scope.cluster.applications
@@ -51,14 +66,12 @@ def _flavors_without_topology(kueue: KueueObjects) -> list[Object]:
 
 def _with_topology(flavors: Sequence[Object], topology: str, nodes: Sequence[Node]) -> list[Edit]:
     """Return the edits that give the flavors a Topology of hosts, or none if a node lacks a label for that."""
-    if any(HOSTNAME not in node.labels for node in nodes):
+    if _lacking_labels(flavors, nodes):
         return []
     edits = []
     for each in flavors:
         edits.append(assign(each.spec, "topologyName", topology))
         if not section(each.spec, "nodeLabels").mapping():  # a flavor with a Topology needs a label
-            if any(node.labels.get(_OS) != "linux" for node in nodes):
-                return []
             edits.append(assign(each.spec, ("nodeLabels", _OS), "linux"))
     return edits
 

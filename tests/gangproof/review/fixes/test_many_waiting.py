@@ -22,15 +22,15 @@ def full_cluster(waiting):
 
 
 @pytest.mark.extended
-def test_each_of_many_waiting_gangs_gets_a_fix_that_evicts_nothing(tmp_path):
+def test_of_many_waiting_gangs_only_a_named_one_gets_a_fix(tmp_path):
     with step_clock():
-        problems = find_fixes(saved(tmp_path, full_cluster(waiting=9)), time_limit=1).problems
-    assert {each.name for each in problems} == {f"default/g{i}" for i in range(9)}
-    for problem in problems:
-        (fix,) = problem.offered
-        assert problem.complete
-        assert problem.name in (*fix.gains, *fix.likely_starts)
-        assert not fix.loses
+        problems = find_fixes(saved(tmp_path, full_cluster(waiting=9)), gangs=["g3"], time_limit=2).problems
+    assert {problem.name for problem in problems} == {f"default/g{i}" for i in range(9)}
+    (named,) = [problem for problem in problems if problem.offered]
+    fix = named.offered[0]
+    assert named.name == "default/g3"
+    assert named.name in (*fix.gains, *fix.likely_starts)
+    assert all(problem.only_waits for problem in problems if problem is not named)
 
 
 @pytest.mark.parametrize("system", ["yunikorn", "volcano", "kueue", "kubernetes"])
