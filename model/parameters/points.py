@@ -47,6 +47,11 @@ def value_of(term: Term, point: Point) -> Any:
     return _SUMMARIES[function](point[name]) if function else point[name]
 
 
+def key_of(point: Point) -> tuple[object, ...]:
+    """What identifies ``point`` among the points of one spec, in a set or a dictionary."""
+    return tuple(point.values())
+
+
 def built(build: Build, values: Mapping[str, Any]) -> Machine | None:
     """The machine, or None where the spec refuses these sizes."""
     try:

@@ -6,14 +6,25 @@ hundredth of the time of a build. The answer is then the given machine with othe
 
 from __future__ import annotations
 
-import copy
 from typing import Any, Final
 
 from model.language import Machine
 from model.parameters.budget import Budget
 from model.parameters.building import Failure, machine_at
-from model.parameters.declarations import declarations_at, is_tested_early
+from model.parameters.declarations import Declarations, declarations_at, is_tested_early
 from model.parameters.points import Build, Point
+
+
+class _StandIn(Machine):
+    """``machine`` with the sorts that are ``declared`` at another set."""
+
+    def __init__(self, machine: Machine, declared: Declarations) -> None:
+        vars(self).update(vars(machine))
+        self.sorts = dict(declared.sorts)
+
+    def finish(self) -> Machine:
+        """Nothing is checked, because the rest need not fit these sorts. An ``init`` may have an item too few."""
+        return self
 
 
 class Trials:
@@ -39,9 +50,7 @@ class Trials:
             return self.full(**values)
         if (declared := declarations_at(self._build, values)) is None:
             raise ValueError("rejected")
-        machine = copy.copy(self._machine)
-        machine.sorts = dict(declared.sorts)
-        return machine
+        return _StandIn(self._machine, declared)
 
     def full(self, /, **values: Any) -> Machine:
         """The machine at ``values``. A trial passes tuples for numbers, so any error is a refusal."""

@@ -32,6 +32,11 @@ def is_numeric(value: Any) -> bool:
     return all(type(item) is int for item in items_of(value))
 
 
+def has_flags(value: Any) -> bool:
+    """Whether a parameter's value is a tuple of bools."""
+    return isinstance(value, tuple) and bool(value) and all(type(item) is bool for item in value)
+
+
 def changed(point: Point, changes: Point, lengths: Mapping[str, Term]) -> dict[str, Any]:
     """``point`` with ``changes``, and with each tuple of ``lengths`` repeated or cut to fit its size."""
     found = {name: changes.get(name, value) for name, value in point.items()}

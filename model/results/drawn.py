@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from gangproof.output.text import counted
 from model.results.json_types import DrawsJson, SmallValuesJson, UndeclaredViolationJson
 from model.results.wording import format_values, listed, listed_briefly
 
@@ -111,6 +113,8 @@ class Draws:
     """A sentence on a stuck run that may be due to a cluster in which a gang does not fit."""
     screened: int = 0
     """Further sets, which were searched without a full build of the spec."""
+    reach: Mapping[str, int] = field(default_factory=dict)
+    """For each sort whose size is drawn, the most elements that several complete searches have had."""
     ran_out_of: Literal["work", "sets"] | None = None
     """Why fewer sets were explored than asked for, unless a fault or an interruption is the reason."""
     undeclared: tuple[UndeclaredViolation, ...] = ()
@@ -126,6 +130,12 @@ class Draws:
         """The sets that were searched in full, apart from `small_values`."""
         return self.explored - self.cut_short + self.screened
 
+    @property
+    def how_far(self) -> str:
+        """The `reach`, to follow a number of sets, as in " with up to 5 pods and 3 queues". It may be empty."""
+        counts = [_elements(count, sort) for sort, count in self.reach.items()]
+        return f" with up to {listed(counts)}" if counts else ""
+
     def to_json(self) -> DrawsJson:
         return {
             "asked": self.asked,
@@ -134,7 +144,16 @@ class Draws:
             "not_drawn": list(self.not_drawn),
             "remark": self.remark,
             "screened": self.screened,
+            "reach": dict(self.reach),
             "ran_out_of": self.ran_out_of,
             "undeclared": [violation.to_json() for violation in self.undeclared],
             "small_values": None if self.small_values is None else self.small_values.to_json(),
         }
+
+
+def _elements(count: int, sort: str) -> str:
+    """Return "3 pod groups" for the sort ``PodGroup``."""
+    noun = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", sort).lower()
+    if re.search(r"[^aeiou]y$", noun):
+        return counted(count, noun, f"{noun[:-1]}ies")
+    return counted(count, noun, f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else "")

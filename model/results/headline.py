@@ -110,9 +110,9 @@ def _holding_in_draws(verdict: Verdict, draws: Draws) -> str:
     if small is not None and not small.violated:
         return f", for {small.extent}"
     if sampled < _FEW_SETS:
-        text = f", but only in {in_sets(sampled)} of sizes and values"
+        text = f", but only in {in_sets(sampled)}{draws.how_far}"
     else:
-        text = f", in a sample of {in_sets(sampled)} of sizes and values"
+        text = f", in a sample of {in_sets(sampled)}{draws.how_far}"
     if small is not None:
         return f"{text}. All but {listed(small.violated)} hold for {small.extent}"
     return f"{text}. {_advice_on_ranges(draws)}" if sampled < _FEW_SETS and draws.small_ranges else text
@@ -123,7 +123,7 @@ def _searched_by_draws(verdict: Verdict, draws: Draws) -> str:
     already_violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
     if small is not None and already_violated.issuperset(small.violated):
         return f"for {small.extent}"
-    return f"in {'only' if sampled < _FEW_SETS else 'a sample of'} {in_sets(sampled)} of sizes and values"
+    return f"in {'only' if sampled < _FEW_SETS else 'a sample of'} {in_sets(sampled)}{draws.how_far}"
 
 
 def _sampled(verdict: Verdict, draws: Draws) -> int:
@@ -242,7 +242,7 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterat
         return
     if draws.small_values is not None and not draws.small_values.violated:
         yield from _remarks_on_goals(verdict)
-        yield f"Other sizes and values were only sampled, in {in_sets(_sampled(verdict, draws))}."
+        yield f"Other sizes and values were only sampled, in {in_sets(_sampled(verdict, draws))}{draws.how_far}."
     elif draws.small_values is None and draws.small_ranges and _sampled(verdict, draws) >= _FEW_SETS:
         yield f"{_advice_on_ranges(draws)}."
     if draws.ran_out_of == "work":

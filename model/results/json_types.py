@@ -329,8 +329,9 @@ class DrawsJson(TypedDict):
     """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
 
     not_drawn names the parameters with one value in all of them. remark is about a stuck run that may be no fault.
-    screened counts further sets, which were searched without a full build of the spec. ran_out_of says why fewer were
-    explored than asked for. The undeclared violations do not change the verdict.
+    screened counts further sets, which were searched without a full build of the spec. reach has, for each sort whose
+    size is drawn, the most elements that at least five complete searches have had, or else the given number. ran_out_of
+    says why fewer were explored than asked for. The undeclared violations do not change the verdict.
     """
 
     asked: int
@@ -339,6 +340,7 @@ class DrawsJson(TypedDict):
     not_drawn: list[str]
     remark: str | None
     screened: NotRequired[int]
+    reach: NotRequired[dict[str, int]]
     ran_out_of: NotRequired[Literal["work", "sets"] | None]
     undeclared: NotRequired[list[UndeclaredViolationJson]]
     small_values: NotRequired[SmallValuesJson | None]

@@ -170,10 +170,11 @@ def extent(found: Difference, *, in_python: bool) -> str:
 
 def _extent_of_draws(found: Difference, draws: Draws) -> str:
     declared = sum(part.scope is not None and part.scope.name != DRAWN for part in found.scopes)
-    text = f"This covers {in_sets(declared, 'declared')} and {in_sets(draws.explored, 'drawn')}"
-    text += f", of which {draws.cut_short:,} had too many states to finish." if draws.cut_short else "."
+    text = f"This covers {in_sets(declared, 'declared')} and a sample of {in_sets(draws.sampled)}{draws.how_far}."
+    if draws.cut_short:
+        text += f" Another {draws.cut_short:,} had too many states to finish."
     if draws.ran_out_of == "work":
-        text += f" The specs are too costly for {draws.asked:,}; a greater number allows more work."
+        text += f" The specs are too costly for {draws.asked:,} draws; a greater number allows more work."
     return f"{text} All have {format_values(draws.not_drawn)}." if draws.not_drawn else text
 
 

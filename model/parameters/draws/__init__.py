@@ -4,11 +4,12 @@ Every reported violation comes from a search of the fully built spec, so a mista
 invent one.
 
 - `space` says which parameters may change, and to what, given their `model.parameters.shape`.
-- `examples` lists sets that often show a fault, such as the spec's `thresholds`.
-  `strategies` has Hypothesis draw others, and `uniform` draws those at the given sizes.
+- `nearby` draws small sets with one more element. `examples` lists sets that often show a fault, such as the spec's
+  `thresholds`, and `strategies` has Hypothesis draw large or related numbers.
 - `search` builds the spec at a set, and `counterexamples` explores it.
-- `screening` covers many more sets with one compiled `screen`, also where Python computes a table.
+- `screening` covers `batches` of sets around each nearby one, with one compiled `screen`.
 - `small_values` covers every small value, and is the only part that an answer of HOLDS trusts. `sampling` searches
   its box without a build for each set, and `parts` has the smaller boxes to which it falls back.
-- `faults` decides which stuck runs count, and `shrinking` has Hypothesis simplify a failing set.
+- `faults` decides which stuck runs count, and `findings` keeps the best example of each. `shrinking` has Hypothesis
+  simplify a failing set, and `coverage` counts the others.
 """

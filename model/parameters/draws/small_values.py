@@ -17,12 +17,12 @@ from typing import Final
 
 from model.language.terms.properties import BUILT_IN
 from model.parameters.budget import OutOfRoom, OutOfWork
+from model.parameters.draws.batches import Batch, Suspect
 from model.parameters.draws.parts import LOWEST_TOP, Parts
 from model.parameters.draws.sampling import Sampler
-from model.parameters.draws.screening import Batch, Suspect
 from model.parameters.draws.search import DrawnSearch
 from model.parameters.draws.space import MAX_COUNTED, Space, Value
-from model.parameters.points import Point, value_of
+from model.parameters.points import Point, sizes_of, value_of
 from model.parameters.ranges.box import Box, parameter_of
 from model.parameters.ranges.deciding import Decision
 from model.parameters.ranges.findings import Findings, Summary
@@ -232,7 +232,7 @@ class SmallValueSearch:
             with contextlib.suppress(OutOfRoom):
                 decision.move_nearer()
         suspects = [Suspect(name, widened.point(box.point(numbers))) for name, numbers in witnesses.items()]
-        return Batch(count, self.opened, suspects)
+        return Batch(count=count, sizes=sizes_of(self._search.machine), varied=self.opened, suspects=suspects)
 
     def _plain_summary(self, values: Point) -> Summary | None:
         search, point = self._search, {**self._space.given, **values}
@@ -248,6 +248,8 @@ class SmallValueSearch:
 
 
 def _is_small(space: Space, value: Value) -> bool:
+    if value.is_flag:  # a range has only numbers
+        return False
     return bool(value.positions_in) or (value.least >= -MAX_COUNTED and space.greatest(value.name) <= MAX_COUNTED)
 
 

@@ -14,7 +14,7 @@ from model.parameters.cost import SearchCost
 from model.parameters.draws.thresholds import numbers_in_source
 from model.parameters.points import Build, Point, built, value_of
 from model.parameters.shape import Shape
-from model.parameters.tuples import changed, is_numeric, items_of
+from model.parameters.tuples import changed, has_flags, is_numeric, items_of
 
 MAX_COUNTED: Final = 12
 """Up to this a number is a count, so every lower one is worth trying. A greater one is an amount, such as memory."""
@@ -41,6 +41,8 @@ class Value:
     most: int
     length: Term | None
     positions_in: str | None
+    is_flag: bool = False
+    """Whether it is a tuple of bools, such as ``preemptible=(True, False)``. They are drawn as 0 and 1."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +103,8 @@ class Space:
         for value in self.values:
             most = value_of(value.positions_in, point) - 1 if value.positions_in else value.most
             items = tuple(max(value.least, min(item, most)) for item in items_of(point[value.name]))
+            if value.is_flag:
+                items = tuple(map(bool, items))
             is_one_number = type(self.given[value.name]) is int and len(set(items)) == 1
             point[value.name] = items[0] if is_one_number else items
         return point
@@ -130,6 +134,8 @@ def space_of(
             choices = list(type(default)) if isinstance(default, enum.Enum) else [False, True]
             others = tuple(choice for choice in choices if choice is not default)
             switches[name] = Switch(others, declared=(default, *_in_scopes(machine, name, choices)))
+        if asked is None and has_flags(default):
+            values.append(Value(name, least=0, most=1, length=shape.length_of(name), positions_in=None, is_flag=True))
         if not is_numeric(default) or default == ():
             continue
         declared = _declared_numbers(machine, name, default)
@@ -145,7 +151,7 @@ def space_of(
     values.sort(key=lambda value: max(items_of(given[value.name])))
     lengths = {**shape.tied, **{value.name: value.length for value in values if value.length}}
     drawn = {*sizes, *switches, *(value.name for value in values)}
-    not_drawn = [name for name, value in given.items() if name not in drawn and is_numeric(value)]
+    not_drawn = [name for name, value in given.items() if name not in drawn and (is_numeric(value) or has_flags(value))]
     derived = tuple(name for name in not_drawn if name in shape.derived and name not in fixed)
     return Space(
         given,

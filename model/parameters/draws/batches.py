@@ -1,0 +1,30 @@
+"""What a search of many sets at once has found. Both `screening` and `small_values` search in such batches."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from model.parameters.points import Point
+
+
+@dataclass(frozen=True, slots=True)
+class Suspect:
+    """A batch has seen the property ``name`` violated at ``point``. Only a full build can confirm that."""
+
+    name: str
+    point: Point
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Batch:
+    """One search without a full build of each set. It has covered ``count`` sets."""
+
+    count: int = 0
+    sizes: Mapping[str, int] = field(default_factory=dict)
+    """The number of elements of each sort, which is the same in all of the sets."""
+    varied: Collection[str] = ()
+    """The parameters that differ from the given ones in some set."""
+    suspects: Sequence[Suspect] = ()
+    is_compared: bool = False
+    """Whether the old spec of a change was searched too. The suspects are then only where the new one does worse."""
