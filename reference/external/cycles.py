@@ -27,6 +27,7 @@ class PolicyScheduler:
         self._pods: dict[str, dict[int, RunningPod]] = {}
         self._views: dict[str, tuple[Application | None, GangStatus | None]] = {}
         """What waits of each gang, and its status. An entry is dropped when the gang changes."""
+        self._reasons: Mapping[str, str] = {}
         self.cards = CardLedger()
         self._submissions = serial_numbers()
         self._numbers, self._lost = serial_numbers(1), list[Change]()
@@ -80,9 +81,13 @@ class PolicyScheduler:
             statuses=tuple(status for _, status in views if status),
         )
         placement = self.cards.accepted(cluster, self._policy.run(self.cards.shown(cluster), self._options).placement)
+        self._reasons = placement.pending
         victims = {*(each.victim for each in placement.evictions), *(each.pod for each in placement.moves)}
         bound = (pod for each in (*placement.assignments, *placement.partial) for pod in self._bind(each))
         return [*self._release(victims, "evicted"), *bound]
+
+    def why_waiting(self, application: str) -> str:
+        return str(self._reasons.get(application, ""))
 
     def _view(self, name: str) -> tuple[Application | None, GangStatus | None]:
         gang, pods = self._gangs[name], self._pods[name].values()

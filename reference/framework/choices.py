@@ -52,6 +52,10 @@ class Choices:
         self._lasting.update(range(start, self.made))
         return option
 
+    def break_tie(self, options: Sequence[T], question: Hashable = None, *, may_last: bool = False) -> T:
+        """Choose among options that the scheduler ranks equally. A simulation draws these, and no other choices."""
+        return self.choose_once(options, question) if may_last else self.choose(options, question)
+
     def deviations(self) -> Iterator[tuple[int, ...]]:
         """Yield the scripts that differ from this run at one choice after its script."""
         for position in range(len(self.script), len(self._counts)):

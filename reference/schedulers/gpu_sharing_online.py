@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from reference.cluster import PODS, Application, Cluster, Constraints, Node, Resources, TaskGroup
 from reference.framework.fragmentation import PodClass, gpu_resource
+from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.gpu_sharing import Fleet, GpuRule, NodeClass, take_devices, typical_pods
 from reference.schedulers.packing.heuristic import HeuristicScheduler
 from reference.schedulers.packing.room import Cell, NodeRule, Room, Rule, Shape
@@ -21,6 +22,11 @@ class GpuSharingScheduler(HeuristicScheduler):
     def __init__(self, cluster: Cluster, rule: GpuRule, *, strict: bool = False) -> None:
         super().__init__(cluster, NodeRule.FIRST_FIT, strict=strict)
         self._name, self._room = rule.value, _FleetRoom(cluster, rule)
+
+    def draw_ties(self, ties: SeededTies) -> None:
+        assert isinstance(self._room, _FleetRoom)
+        if self._name == GpuRule.RANDOM.value:
+            self._room.seed = ties.take_seed()
 
     @property
     def name(self) -> str:
@@ -36,6 +42,7 @@ class _FleetRoom(Room):
         self._groups: dict[Shape, tuple[TaskGroup, ...]] = {}
         self._submitted: Counter[tuple[Resources, Constraints]] = Counter()
         self._pods = self._expected = 0
+        self.seed = 0
         self._fleet: Fleet | None = None
         self._gone: set[str] = set()
         self._devices: list[list[int]] = []
@@ -64,7 +71,7 @@ class _FleetRoom(Room):
     def place(self, rule: Rule, shape: Shape) -> list[Cell] | int:
         fleet, cells = self._current(), list[Cell]()
         if not self._held:  # nothing will end and cause a retry, so earlier draws must not decide this one
-            fleet.chance.seed(0)
+            fleet.chance.seed(self.seed)
         for number, group in enumerate(self._groups[shape]):
             ask = fleet.ask(group.pod_resource, group.constraints)
             for _ in range(group.min_member):
@@ -98,7 +105,8 @@ class _FleetRoom(Room):
             running = tuple(pod for pod in self._cluster.running if pod.node in staying)
             classes = (PodClass(*kind, count) for kind, count in self._submitted.items())
             typical = typical_pods(classes, gpu_resource(nodes) or "gpu")
-            self._fleet = Fleet(replace(self._cluster, nodes=nodes, running=running), typical, self._rule, self._pods)
+            cluster = replace(self._cluster, nodes=nodes, running=running)
+            self._fleet = Fleet(cluster, typical, self._rule, self.seed + self._pods)
             self._devices, self._expected = [list(each.devices) for each in self._fleet.class_of], self._pods
             for cell in self._held:
                 self._change(self._fleet, cell, -1)

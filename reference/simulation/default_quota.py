@@ -34,6 +34,7 @@ from reference.framework.registry import is_external
 from reference.schedulers.limits import refuse_too_many_pods
 
 _NO_QUOTA: Final = Reason("it exceeds what is left of the capacity of the nodes", ReasonCode.QUOTA)
+TOO_LARGE: Final = Reason("it does not fit even on the idle nodes", ReasonCode.NO_NODE_FITS)
 
 
 def needs_default_quota(cluster: Cluster, policy: str) -> bool:
@@ -67,7 +68,11 @@ class KueueWithDefaultQuota(Scheduler):
             self._settled = given if cycle.changes_nothing else None
         placement = cycle.placement
         decided = {*placement.admitted, *placement.pending}
-        others = {app.name: _NO_QUOTA for app in cluster.applications if app.name not in decided}
+        others = {
+            app.name: _NO_QUOTA if all(map(self._may_fit, app.task_groups)) else TOO_LARGE
+            for app in cluster.applications
+            if app.name not in decided
+        }
         return replace(cycle, placement=replace(placement, pending=with_causes(causes_of(placement.pending), others)))
 
     def _admit_and_bind(self, cluster: Cluster, whole: Mapping[str, Application]) -> Cycle:

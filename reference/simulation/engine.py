@@ -15,6 +15,7 @@ from gangproof.runtime.owners import owner_of
 from reference.cluster import Application, Cluster, Node, Resources
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
+from reference.framework.seeded_ties import DrawsTies, SeededTies
 from reference.parsing.memory import collector_paused
 from reference.schedulers.limits import MAX_PODS
 from reference.schedulers.packing.heuristic import HeuristicScheduler
@@ -47,6 +48,8 @@ class Run:
     metrics: Metrics
     jobs: tuple[TrackedJob, ...]
     log: Sequence[Entry]
+    nodes: tuple[Node, ...] = ()
+    """The nodes that are there at the end."""
 
 
 def simulate(
@@ -57,19 +60,22 @@ def simulate(
     autoscaler: Autoscaler | None = None,
     *,
     withheld: Collection[str] = (),
+    ties: SeededTies | None = None,
     progress: Callable[[int, int], None] | None = None,
 ) -> Run:
     """Run ``workload`` until every job has ended or nothing more can happen. ``scheduler`` must be new.
 
     The cluster's own applications are not submitted, and its running pods never end. The jobs in ``withheld`` arrive
-    and wait forever, unseen by the scheduler. ``progress`` gets the number of ended jobs and of all jobs, after each
-    instant. Raises InputError for an invalid workload or an unsupported rule, and SchedulerError if the scheduler
-    breaks the protocol.
+    and wait forever, unseen by the scheduler. Without ``ties``, every tie goes to the first name. ``progress`` gets the
+    number of ended jobs and of all jobs, after each instant. Raises InputError for an invalid workload or an
+    unsupported rule, and SchedulerError if the scheduler breaks the protocol.
     """
     check_workload(cluster, workload, scheduler)
     if isinstance(scheduler, FollowsControllers):
         workload = replace(workload, jobs=tuple(map(scheduler.follow_controller, workload.jobs)))
     settings = settings or Settings()
+    if ties is not None and isinstance(scheduler, DrawsTies):
+        scheduler.draw_ties(ties)
     # A user's subclass may rely on one change and one call for each pod.
     if isinstance(scheduler, HeuristicScheduler) and owner_of(type(scheduler)).is_shipped:
         have_own_fates = workload.pod_failures or settings.pod_mtbf_ms or any(j.has_controller for j in workload.jobs)
@@ -79,7 +85,7 @@ def simulate(
         simulation = _Simulation(cluster, workload, scheduler, settings, autoscaler)
         for name in withheld:
             simulation.jobs[name].is_withheld = True
-        run = simulation.run(progress)
+        run = simulation.run(ties, progress)
     if run.metrics.waiting and autoscaler is None and not workload.node_changes:
         capacities = {node.capacity for node in cluster.nodes}
         offered = {name for each in capacities for name in each}
@@ -151,10 +157,12 @@ class _Simulation(Gangs):
 
     # --- the clock ---
 
-    def run(self, progress: Callable[[int, int], None] | None) -> Run:
+    def run(self, ties: SeededTies | None, progress: Callable[[int, int], None] | None) -> Run:
         self._cycle()
         while self.left and (now := self._next_time()) is not None:
             self.now = now
+            if ties is not None:
+                ties.set_clock(now)
             while (event := self.queue.take(now)) is not None:
                 if event.rank > Rank.SUBMIT:
                     self._arrive()
@@ -165,7 +173,7 @@ class _Simulation(Gangs):
                 progress(len(self.jobs) - self.left, len(self.jobs))
         jobs = tuple(self.jobs.values())
         metrics = summarise(jobs, self.meter, (self.start, max(self.now, self.start)))
-        return Run(self.scheduler.name, metrics, jobs, self.log)
+        return Run(self.scheduler.name, metrics, jobs, self.log, tuple(self.nodes.values()))
 
     def _arrive(self) -> None:
         while self._coming and self._coming[0].job.arrival <= self.now:

@@ -243,6 +243,7 @@ class Gangs:
         """Start the work of a gang whose minimum is bound."""
         job.enter(JobState.RUNNING, self.now)
         job.started = self.now if job.started is None else job.started
+        job.nodes = tuple([pod.node for pod in job.pods.values() if not pod.placeholder])
         application, epoch = job.rest.application, job.epoch
         self.log.add_each(self.now, "start", _attempt, job.job, (job.attempt,))
         for duration, name in sorted(zip(job.rest.durations, map(_name, application.task_groups), strict=True)):
@@ -259,6 +260,7 @@ class Gangs:
 
     def _join(self, job: TrackedJob, pod: Pod) -> None:
         """Start a pod beyond the minimum. It works until its task group ends."""
+        job.nodes += (pod.node,)
         self.meter.run(pod.resources, 1, self.now)
         time = self.faults.late_failure(job, pod.task_group, self.now)
         if time is not None:

@@ -56,6 +56,8 @@ class TrackedJob:
     open_groups: set[str] = field(default_factory=set)
     ends: dict[str, int] = field(default_factory=dict)
     """When each task group's work ends, in the latest attempt that started."""
+    nodes: tuple[str, ...] = ()
+    """Where its pods ran in the latest attempt that started. A name may repeat."""
     started: int | None = None
     ended: int | None = None
     reason: str = ""
@@ -75,8 +77,11 @@ class TrackedJob:
     pauses: tuple[int, ...] = ()
     """When it stopped running to wait, and when it ran again, in turn."""
     is_oversized: bool = False
-    is_withheld: bool = field(default=False, kw_only=True)
     """Whether it never started, and needs a pod that no node could hold. It is set at the end of the run."""
+    is_withheld: bool = field(default=False, kw_only=True)
+    """Whether it is kept from the scheduler, because it does not fit even on the idle nodes."""
+    obstacle: str = field(default="", kw_only=True)
+    """The scheduler's reason for which it still waits at the end of the run."""
 
     def __post_init__(self) -> None:
         self.rest = self.job
@@ -111,11 +116,15 @@ class TrackedJob:
         """Why it has not finished by the end of the run. It is empty if it has."""
         if self.state.is_over:
             return self.reason
+        because = f": {self.obstacle}" if self.obstacle else ""
         if bound := sum(not pod.placeholder for pod in self.pods.values()):
-            return f"runs {bound:,} {plural('pod', bound)}, and waits forever for {sum(self.missing().values()):,} more"
+            missing = sum(self.missing().values())
+            return f"runs {bound:,} {plural('pod', bound)}, and waits forever for {missing:,} more{because}"
         if self.is_oversized:
             return "waits forever: a pod is larger than any node"
-        return "waits forever: it does not fit even on the idle nodes" if self.is_withheld else "waits forever"
+        if self.is_withheld:
+            return "waits forever: it does not fit even on the idle nodes"
+        return f"waits forever{because}"
 
     def keep_progress(self, now: int, restart_ms: int) -> None:
         """Record a preemption, and reduce ``rest`` to the work that remains. Time spent restarting is no progress."""

@@ -39,3 +39,12 @@ class SeesEstimates(Protocol):
     sees_estimates: bool
     reserves: bool
     """Whether it keeps a start time for the first waiting gang."""
+
+
+@runtime_checkable
+class ExplainsWaits(Protocol):
+    """Implemented by a scheduler that keeps its reasons while it runs."""
+
+    def why_waiting(self, application: str) -> str:
+        """Return what keeps a waiting gang from starting, or "" if that is not known."""
+        ...

@@ -153,7 +153,7 @@ def test_without_matplotlib_the_tables_and_placements_remain(monkeypatch):
 
 def test_the_timeline_agrees_with_the_metrics():
     run = gangproof.simulate_cluster(EXAMPLES / "spark-gangs", "yunikorn").run
-    found, (start, end) = history(run.log), run.metrics.window
+    found, end = history(run.log), run.metrics.window[1] - run.metrics.window[0]
     assert {job for job, state, _, _ in found.spans if state == "running"} == {
         j.name for j in run.jobs if j.started is not None
     }
@@ -162,7 +162,7 @@ def test_the_timeline_agrees_with_the_metrics():
         share * (min(b, end) - min(a, end))
         for share, a, b in zip(found.allocated["vcore"].values(), times, times[1:], strict=False)
     )
-    assert area / (end - start) == pytest.approx(float(run.metrics.allocation["vcore"] * Fraction(100)))
+    assert area / end == pytest.approx(float(run.metrics.allocation["vcore"] * Fraction(100)))
 
 
 def test_a_life_cycle_is_drawn():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections import Counter
 from collections.abc import Iterator
@@ -12,12 +13,16 @@ from gangproof.designs.sweeps.grid import assignments_of
 from gangproof.designs.sweeps.points import Point
 from gangproof.output.document import Block, Code, Figure, Lines, Status, Table
 from gangproof.output.json_views import View
+from gangproof.output.rows import Row
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.output.text import counted
 from model.results.verdict import with_subject
 
 if TYPE_CHECKING:
     from gangproof.designs.sweeps.run import Sweep
+
+_FIGURES = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
+_INTEGER = re.compile(r"-?\d+")
 
 SWEEP = View(
     "SweepAnswer",
@@ -62,10 +67,28 @@ def check_command(spec: str, point: Point, symmetry: bool, only: tuple[str, ...]
 
 def sweep_csv(found: Sweep) -> str:
     """Return a row for each point, with its parameters, counts and the verdict of each property."""
-    figures = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
-    properties = list(dict.fromkeys(name for point in found.points for name in point.properties))
+    properties = _property_names(found)
     rows = (
-        [*p.parameters.values(), *(getattr(p, f) for f in figures), *map(p.properties.get, properties)]
+        [*p.parameters.values(), *(getattr(p, f) for f in _FIGURES), *map(p.properties.get, properties)]
         for p in found.points
     )
-    return "".join(csv_lines([[*found.grid.values, *figures, *properties], *rows]))
+    return "".join(csv_lines([[*found.grid.values, *_FIGURES, *properties], *rows]))
+
+
+def sweep_rows(found: Sweep) -> list[Row]:
+    """Return the rows of `sweep_csv`. A parameter is a number if all its values are, and otherwise text."""
+    numeric = {name for name, values in found.grid.values.items() if all(map(_INTEGER.fullmatch, values))}
+    properties = _property_names(found)
+    rows = []
+    for point in found.points:
+        row: Row = {name: int(value) if name in numeric else value for name, value in point.parameters.items()}
+        cells = {figure: getattr(point, figure) for figure in _FIGURES}
+        cells |= {name: point.properties.get(name, "") for name in properties}
+        for name, value in cells.items():
+            row[f"{name}_result" if name in row else name] = value  # a parameter may be called depth
+        rows.append(row)
+    return rows
+
+
+def _property_names(found: Sweep) -> list[str]:
+    return list(dict.fromkeys(name for point in found.points for name in point.properties))

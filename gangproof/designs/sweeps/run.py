@@ -12,7 +12,7 @@ from typing import Any, Final
 from joblib import Parallel, cpu_count, delayed
 
 from gangproof.designs.specs import command_words
-from gangproof.designs.sweeps.answer import SWEEP, sweep_blocks
+from gangproof.designs.sweeps.answer import SWEEP, sweep_blocks, sweep_rows
 from gangproof.designs.sweeps.grid import Grid, assignments_of, read_grid
 from gangproof.designs.sweeps.journal import open_journal
 from gangproof.designs.sweeps.plot import plot
@@ -28,6 +28,7 @@ from gangproof.designs.sweeps.points import (
 from gangproof.designs.sweeps.source import Source, source_of
 from gangproof.output.answer import Answer, Json, to_json
 from gangproof.output.document import Block
+from gangproof.output.rows import Row
 from gangproof.runtime.backends import workers_of
 from model.explore.search.memory import default_budget
 from model.language import Machine
@@ -67,6 +68,11 @@ class Sweep(Answer):
     def exit_status(self) -> int:
         """That of the worst verdict."""
         return EXIT_STATUS[self.worst.verdict]
+
+    @property
+    def rows(self) -> list[Row]:
+        """One row for each point, for ``pandas.DataFrame``. The columns are those of the file ``csv``."""
+        return sweep_rows(self)
 
     def document(self, *, symmetry: bool = False) -> Iterator[Block]:
         """Yield the answer. ``symmetry`` is for the command that it suggests."""

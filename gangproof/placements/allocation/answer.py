@@ -10,6 +10,7 @@ from statistics import fmean
 from gangproof.output.answer import Answer
 from gangproof.output.canvas import COLOURS, canvas, label, to_svg
 from gangproof.output.document import Block, Figure, Headline, Table
+from gangproof.output.rows import Row
 from gangproof.output.text import counted
 from gangproof.placements.place.api import Placed
 from gangproof.placements.wording.placement import caveat_list
@@ -28,6 +29,8 @@ class AllocationCurves(Answer):
     """All GPUs, in thousandths."""
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
+    demand: int = field(kw_only=True)
+    """The percentage of the GPUs that is requested in the end."""
 
     def allocated(self, policy: str) -> list[float]:
         """Return the final percentage of each seed, under a policy, for ``optimal``, or for its ``bound``."""
@@ -37,6 +40,29 @@ class AllocationCurves(Answer):
                 for each in self.optima
             ]
         return [curve[-1] for curve in self.curves[policy]]
+
+    @property
+    def rows(self) -> list[Row]:
+        """One row for each policy, seed and point of its curve, for ``pandas.DataFrame``. The optimum has one point."""
+        points = [
+            (policy, seed, requested, allocated)
+            for policy, curves in self.curves.items()
+            for seed, curve in zip(self.seeds, curves, strict=True)
+            for requested, allocated in enumerate(curve)
+        ]
+        for name in ("optimal", "bound") if self.optima else ():
+            by_seed = zip(self.seeds, self.allocated(name), strict=True)
+            points += [(name, seed, self.demand, allocated) for seed, allocated in by_seed]
+        return [
+            {
+                "policy": policy,
+                "seed": seed,
+                "requested_percent": requested,
+                "allocated_percent": allocated,
+                "allocated_gpus": allocated / 100 * self.capacity / 1000,
+            }
+            for policy, seed, requested, allocated in points
+        ]
 
     def document(self) -> Iterator[Block]:
         """Yield the final allocation of each policy, and the curves."""

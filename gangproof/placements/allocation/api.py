@@ -88,7 +88,7 @@ def allocation_curves(
     by_policy = {name: tuple(found) for name, found in curves.items()}
     warnings = loaded.warnings_with(())
     return AllocationCurves(
-        tuple(range(seed, seed + seeds)), by_policy, tuple(optima), capacity, tuple(caveats), warnings
+        tuple(range(seed, seed + seeds)), by_policy, tuple(optima), capacity, tuple(caveats), warnings, demand=demand
     )
 
 

@@ -8,6 +8,7 @@ from typing import ClassVar
 
 from gangproof.inputs.about import AboutCluster
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row
 from gangproof.placements.compare.answer.document import comparison_document
 from gangproof.placements.compare.dropped_rules import DroppedRule
 from gangproof.placements.compare.helpful_setting import SettingTrials
@@ -98,7 +99,7 @@ class ComparisonReport(Compared, AboutCluster):
         return counted_resource(*phases) or scarce_resource(self.cluster, first.placement)
 
     @property
-    def rows(self) -> list[dict[str, object]]:
+    def rows(self) -> list[Row]:
         """One row for each policy and a last one for the optimum, for ``pandas.DataFrame``."""
         return comparison_rows(self.comparison, self.clusters, self.resource)
 

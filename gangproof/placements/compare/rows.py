@@ -5,12 +5,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from gangproof.inputs.gang_rows import in_whole_units
+from gangproof.output.rows import Row
 from reference.cluster import Cluster, Placement
-from reference.manifests.quantity import is_gpu
 from reference.validate.evictions import after_evictions
 from solver_placement.answer import Phase
 from solver_placement.comparison.compare import Comparison
-from solver_placement.comparison.scarce_resource import CPU, started_by
+from solver_placement.comparison.scarce_resource import started_by
 from solver_placement.objectives.amount import without_resource
 
 
@@ -19,17 +20,16 @@ def amount_started(cluster: Cluster, placement: Placement, resource: str) -> int
     return started_by(after_evictions(cluster, placement), placement, resource)
 
 
-def comparison_rows(comparison: Comparison, clusters: Mapping[str, Cluster], resource: str) -> list[dict[str, object]]:
+def comparison_rows(comparison: Comparison, clusters: Mapping[str, Cluster], resource: str) -> list[Row]:
     """Return a row for each policy, and one for the first policy's optimum. GPUs and CPUs are whole units.
 
     An invalid placement has no figures, so that a plot cannot show it as the best.
     """
-    unit = 1000 if resource == CPU or is_gpu(resource) else 1
 
-    def figures(cluster: Cluster, placement: Placement, nodes: int, open_phase: Phase | None) -> dict[str, object]:
+    def figures(cluster: Cluster, placement: Placement, nodes: int, open_phase: Phase | None) -> Row:
         return {
             "resource": resource,
-            "started": amount_started(cluster, placement, resource) / unit,
+            "started": float(in_whole_units(resource, amount_started(cluster, placement, resource))),
             "gangs": len(placement.admitted),
             "nodes": nodes,
             "gap": float(open_phase.gap) if open_phase else 0.0,

@@ -28,8 +28,9 @@ def timelines(runs: Runs, note: str) -> str | None:
     count = max(len(jobs) for _, jobs in runs)
     if not count:
         return None
-    end = max(max(job.ended or 0, job.started or 0, job.job.arrival, 1) for _, jobs in runs for job in jobs)
-    title, unit = time_unit(end)
+    start = min(job.job.arrival for _, jobs in runs for job in jobs)
+    end = max(max(job.ended or 0, job.started or 0, job.job.arrival, start + 1) for _, jobs in runs for job in jobs)
+    title, unit = time_unit(end - start)
     height = 0.25 + 0.15 * line_count((name for name, _ in runs), 60)
     if count <= _MAX_BARS:
         height += max(0.13 * count * line_count(job.name for _, jobs in runs for job in jobs), 0.5)
@@ -38,33 +39,34 @@ def timelines(runs: Runs, note: str) -> str | None:
     with canvas(height * len(runs) + 0.5) as figure:
         panels = figure.subplots(len(runs), sharex=True, sharey=count > _MAX_BARS, squeeze=False)[:, 0]
         for axes, (name, jobs) in zip(panels, runs, strict=True):
-            (_bars if count <= _MAX_BARS else _counts)(axes, jobs, end, unit)
+            (_bars if count <= _MAX_BARS else _counts)(axes, jobs, start, end, unit)
             axes.set_title(label(name, 60))
         panels[0].legend(loc="upper left", bbox_to_anchor=(1, 1))
-        panels[-1].set(xlabel=title + note, xlim=(0, end / unit))
+        panels[-1].set(xlabel=f"{title} since the first arrival{note}", xlim=(0, (end - start) / unit))
         return to_svg(figure)
 
 
-def _spans(jobs: Sequence[TrackedJob], end: int) -> tuple[np.ndarray, np.ndarray]:
-    """Return when the jobs are present and when they run, each as the rows: job number, start and end."""
+def _spans(jobs: Sequence[TrackedJob], start: int, end: int) -> tuple[np.ndarray, np.ndarray]:
+    """Return when jobs are present and when they run, as the rows: job number, and two times since ``start``."""
     present = [(n, job.job.arrival, end + 1 if job.ended is None else job.ended) for n, job in enumerate(jobs)]
     running = [(n, *span) for n, job in enumerate(jobs) for span in job.running_spans(end + 1)]
-    return np.array(present, dtype=float).reshape(-1, 3).T, np.array(running, dtype=float).reshape(-1, 3).T
+    origin = np.array([0.0, start, start])
+    return (np.reshape(present, (-1, 3)) - origin).T, (np.reshape(running, (-1, 3)) - origin).T
 
 
-def _bars(axes: Axes, jobs: Sequence[TrackedJob], end: int, unit: int) -> None:
-    present, running = _spans(jobs, end)
+def _bars(axes: Axes, jobs: Sequence[TrackedJob], start: int, end: int, unit: int) -> None:
+    present, running = _spans(jobs, start, end)
     for (rows, starts, ends), colour, name in ((present, GREY, "waiting"), (running, COLOURS[0], "running")):
         axes.barh(rows, (ends - starts) / unit, 0.75, starts / unit, color=colour, label=name)
     axes.set_yticks(range(len(jobs)), [label(job.name) for job in jobs], fontsize=7)
     axes.set_ylim(len(jobs) - 0.5, -0.5)
 
 
-def _counts(axes: Axes, jobs: Sequence[TrackedJob], end: int, unit: int) -> None:
-    grid = np.linspace(0, end, _POINTS)
+def _counts(axes: Axes, jobs: Sequence[TrackedJob], start: int, end: int, unit: int) -> None:
+    grid = np.linspace(0, end - start, _POINTS)
     present, running = (
         np.searchsorted(np.sort(starts), grid, side="right") - np.searchsorted(np.sort(ends), grid, side="right")
-        for _, starts, ends in _spans(jobs, end)
+        for _, starts, ends in _spans(jobs, start, end)
     )
     layers = running, present - running
     axes.stackplot(grid / unit, *layers, labels=("running", "waiting"), colors=(COLOURS[0], GREY), linewidth=0)

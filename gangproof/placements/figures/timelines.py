@@ -39,16 +39,18 @@ class History:
 
 
 def history(log: Sequence[Entry]) -> History:
-    """Replay the simulation's own entries."""
+    """Replay the simulation's own entries. Times count from the first arrival."""
     from reference.simulation.log import SIMULATION
 
-    found = History(log[-1].time if log else 0)
+    first_arrival = next((entry.time for entry in log if entry.by == SIMULATION and entry.event == "submit"), 0)
+    found = History(log[-1].time - first_arrival if log else 0)
     states: dict[str, tuple[str, int]] = {}
     requests: dict[tuple[str, str], Mapping[str, int]] = {}
     held: dict[Any, Mapping[str, int]] = {}
     capacity, used, counts = Counter[str](), Counter[str](), Counter[str]()
     for entry in (each for each in log if each.by == SIMULATION):
         event, fields, job = entry.event, entry.fields, entry.fields.get("application", "")
+        time = max(entry.time - first_arrival, 0)
         if event == "add_node":
             capacity.update(held.setdefault(fields["node"], fields["capacity"]))
         elif event == "remove_node":
@@ -60,19 +62,17 @@ def history(log: Sequence[Entry]) -> History:
         elif job:
             requests.update({(job, group["name"]): group["pod"] for group in fields.get("task_groups", ())})
             if before := states.pop(job, None):
-                found.spans.append((job, *before, entry.time))
+                found.spans.append((job, *before, time))
                 counts[before[0]] -= 1
             if state := STATE_AFTER.get(event):
-                states[job] = state, entry.time
+                states[job] = state, time
                 counts[state] += 1
             elif event not in ("finish", "suspend"):
-                found.lost.append((job, entry.time))
+                found.lost.append((job, time))
             for name in _STATES:
-                found.counts.setdefault(name, {})[entry.time] = counts[name]
+                found.counts.setdefault(name, {})[time] = counts[name]
         for name in used.keys() - {PODS}:
-            found.allocated.setdefault(name, {})[entry.time] = (
-                100 * used[name] / capacity[name] if capacity[name] else 0
-            )
+            found.allocated.setdefault(name, {})[time] = 100 * used[name] / capacity[name] if capacity[name] else 0
     found.spans += [(job, *state, found.end) for job, state in states.items()]
     return found
 
@@ -103,7 +103,7 @@ def timeline(log: Sequence[Entry], system: str) -> str | None:
             _steps(
                 bottom, series, found.end, unit, label=label(resource_name(name, system or "kubernetes")), color=colour
             )
-        bottom.set(xlabel=title, ylabel="% allocated", ylim=(0, 105))
+        bottom.set(xlabel=f"{title} since the first arrival", ylabel="% allocated", ylim=(0, 105))
         for axes in (top, bottom):
             axes.legend(loc="upper left", bbox_to_anchor=(1, 1))
         return to_svg(figure)

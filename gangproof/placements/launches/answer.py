@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from fractions import Fraction
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from gangproof.output.document import Block, Headline, Lines, Table
 from gangproof.output.text import counted, percent
@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from gangproof.placements.compare.new_nodes import Launches
     from gangproof.placements.launches.api import LaunchComparison
     from gangproof.placements.place.api import Placed
+    from reference.cluster import Placement
 
 _SIZES: Final = {"gpu": "GPUs", VCORE: "CPUs", MEMORY: "memory"}
 
@@ -25,12 +26,12 @@ _SIZES: Final = {"gpu": "GPUs", VCORE: "CPUs", MEMORY: "memory"}
 def launches_document(result: LaunchComparison) -> Iterator[Block]:
     """Yield a row for Ray and one for the optimum, their resources, and the difference in words."""
     yield _side_table(result)
-    for row in result.rows:
+    for row in result.comparisons:
         if result.others:
             yield f"Under {row.name}:"
         yield _resource_table(_sides(row))
         yield f"{summary(row, 'Ray')} {basis(row)}"
-    if any(row.placement.pending for row in result.rows):
+    if any(row.placement.pending for row in result.comparisons):
         yield "To see why demand is pending, run gangproof explain-pending."
     yield Lines(_notes(result))
     yield caveat_list(result.caveats)
@@ -40,7 +41,7 @@ def launches_document(result: LaunchComparison) -> Iterator[Block]:
 def _notes(result: LaunchComparison) -> list[str]:
     """Return the doubts that no caveat states, and the cautions."""
     notes = []
-    for row in result.rows:
+    for row in result.comparisons:
         own = [*doubt_notes(row.doubts, result.caveats), *(f"caution: {text}" for text in row.cautions)]
         notes += [f"{note} (under {row.name})" if result.others else note for note in own]
     return notes
@@ -60,18 +61,34 @@ def _sides(result: LaunchComparison) -> dict[str, Launches]:
     }
 
 
+class Side(NamedTuple):
+    """Ray's decision or the best one, among ``gangs`` that wait."""
+
+    name: str
+    launches: Launches
+    placement: Placement
+    gangs: int
+
+
+def all_sides(result: LaunchComparison) -> Iterator[Side]:
+    """Yield each policy, followed by its optimum."""
+    for row in result.comparisons:
+        _, best = _sides(row)
+        gangs = len(row.cluster.applications)
+        yield Side(row.name, row.launches, row.placement, gangs)
+        yield Side(
+            best if row is result else f"{best} for {row.name}", row.best_launches, row.solution.placement, gangs
+        )
+
+
 def _side_table(result: LaunchComparison) -> Table:
     """Return the admitted gangs, the cost and the new nodes of each side."""
-    has_costs = any(row.launches.cost is not None for row in result.rows)
+    has_costs = any(row.launches.cost is not None for row in result.comparisons)
     rows = []
-    for row in result.rows:
-        _, best = _sides(row)
-        names = (row.name, best if row is result else f"{best} for {row.name}")
-        placements = (row.placement, row.solution.placement)
-        for name, launches, placement in zip(names, _sides(row).values(), placements, strict=True):
-            gangs = f"{len(placement.admitted):,} of {len(row.cluster.applications):,}"
-            cost = "-" if launches.cost is None else _number(launches.cost)
-            rows.append([name, gangs, *[cost] * has_costs, _nodes(launches) or "none"])
+    for side in all_sides(result):
+        gangs = f"{len(side.placement.admitted):,} of {side.gangs:,}"
+        cost = "-" if side.launches.cost is None else _number(side.launches.cost)
+        rows.append([side.name, gangs, *[cost] * has_costs, _nodes(side.launches) or "none"])
     return Table(["policy", "gangs", *["cost"] * has_costs, "launches"], rows)
 
 

@@ -11,8 +11,9 @@ from typing import Any, Final
 
 from gangproof.inputs.loading import RAY
 from gangproof.output.answer import Answer, Json
+from gangproof.output.rows import Row, number
 from gangproof.placements.compare.new_nodes import Launches
-from gangproof.placements.launches.answer import launches_document
+from gangproof.placements.launches.answer import all_sides, launches_document
 from gangproof.placements.launches.json import COMPARE_RAY
 from gangproof.systems import release_of
 from gangproof.systems.ray.demand import RayAnalysis
@@ -73,18 +74,33 @@ class LaunchComparison(Answer):
         """1 if a placement fails validation, and 3 if an optimum is not proved or is in doubt."""
         if self.all_refusals:
             return 1
-        return 0 if all(row.proven and not row.doubts for row in self.rows) else 3
+        return 0 if all(row.proven and not row.doubts for row in self.comparisons) else 3
 
     @property
-    def rows(self) -> tuple[LaunchComparison, ...]:
+    def comparisons(self) -> tuple[LaunchComparison, ...]:
         """This comparison, and the ``others``."""
         return self, *self.others
 
     @property
+    def rows(self) -> list[Row]:
+        """One row for each policy and one for its optimum, for ``pandas.DataFrame``."""
+        return [
+            {
+                "policy": side.name,
+                "gangs": len(side.placement.admitted),
+                "nodes": sum(side.launches.nodes.values()),
+                "gpus": number(side.launches.resources.get(GPU, 0)),
+                "cpus": number(side.launches.resources.get("CPU", 0)),
+                "cost": number(side.launches.cost),
+            }
+            for side in all_sides(self)
+        ]
+
+    @property
     def all_refusals(self) -> list[str]:
         """The rules that any placement breaks, each after the name of its row."""
-        refusals = [f"{row.name}: {refusal}" for row in self.rows for refusal in row.refusals]
-        return refusals + [f"optimal: {refusal}" for row in self.rows for refusal in row.solution.refusals]
+        refusals = [f"{row.name}: {refusal}" for row in self.comparisons for refusal in row.refusals]
+        return refusals + [f"optimal: {refusal}" for row in self.comparisons for refusal in row.solution.refusals]
 
     @property
     def is_valid(self) -> bool:

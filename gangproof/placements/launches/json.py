@@ -44,6 +44,6 @@ COMPARE_RAY = View(
     "RayCompareAnswer",
     "One decision of Ray's autoscaler beside the optimum.",
     "objectives assumptions cautions caveats warnings release",
-    policies=each("rows", _RAY),
+    policies=each("comparisons", _RAY),
     optimal=_OPTIMUM,
 )

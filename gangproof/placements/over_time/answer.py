@@ -16,19 +16,20 @@ from reference.simulation.estimates import Estimate
 from reference.simulation.jobs import JobState
 
 if TYPE_CHECKING:
-    from gangproof.placements.over_time.result import ComparedOverTime, PolicyOverTime
+    from gangproof.placements.over_time.result import ComparedOverTime, PolicyOverTime, QueueOverTime
 
 _MAX_LABEL = 24
 
 
 def over_time_document(result: ComparedOverTime) -> Iterator[Block]:
-    """Yield the table, what it means, the timelines and waits of the first seed, and the caveats."""
+    """Yield the table, what it means, the waits by queue, the charts of the first seed, and the caveats."""
     from gangproof.placements.figures.over_time import timelines, waits
 
     yield Headline(_headline(result))
     yield from _tables(*columns(result))
     yield Lines(list(notes(result)))
-    runs = [(row.label, row.first.run.jobs) for row in result.rows]
+    yield _queue_table(result)
+    runs = [(row.label, row.first.run.jobs) for row in result.policies]
     seed = f", seed {result.seeds[0]}" if len(result.seeds) > 1 else ""
     yield Figure("The jobs that wait and run under each policy", lambda: timelines(runs, seed))
     yield Figure("The share of the jobs that have started after each wait", lambda: waits(runs, seed))
@@ -50,11 +51,11 @@ def _tables(head: list[str], rows: list[list[str]]) -> Iterator[Table]:
 
 def _headline(result: ComparedOverTime) -> str:
     """Return what was simulated."""
-    jobs, seeds = result.rows[0].samples[0].metrics.submitted, result.seeds
+    jobs, seeds = result.policies[0].samples[0].metrics.submitted, result.seeds
     which = f"seed {seeds[0]}" if len(seeds) == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
     parts = [f"{counted(jobs, 'job')} on {counted(len(result.snapshot.nodes), 'node')}", which]
     common = (
-        f"{n}={value}" for row in result.rows for n, value in row.first.options.items() if n not in row.own_options
+        f"{n}={value}" for row in result.policies for n, value in row.first.options.items() if n not in row.own_options
     )
     parts += dict.fromkeys(common)
     if result.skipped_rows:
@@ -69,41 +70,69 @@ def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
     def time(ms: float) -> str:
         return f"{ms / size:,.1f}"
 
-    def jobs(count: float) -> str:
-        return f"{count:,.1f}".removesuffix(".0")
-
     cells = {
-        f"completion, {unit}": [_cell(row.completion, time) for row in result.rows],
-        f"wait, {unit}": [_cell(row.wait, time) for row in result.rows],
-        f"queued, {unit}": [_cell(row.queued, time) for row in result.rows],
-        f"p99 wait, {unit}": [_cell(row.p99_wait, time) for row in result.rows],
-        "slowdown": [_cell(row.bounded_slowdown, "{:,.2f}".format) for row in result.rows],
+        f"completion, {unit}": [_cell(row.completion, time) for row in result.policies],
+        f"wait, {unit}": [_cell(row.wait, time) for row in result.policies],
+        f"queued, {unit}": [_cell(row.queued, time) for row in result.policies],
+        f"p99 wait, {unit}": [_cell(row.p99_wait, time) for row in result.policies],
+        "slowdown": [_cell(row.bounded_slowdown, "{:,.2f}".format) for row in result.policies],
     }
-    if all(row.queued == row.wait for row in result.rows):
+    if all(row.queued == row.wait for row in result.policies):
         del cells[f"queued, {unit}"]
-    if any(row.never_started.mean for row in result.rows):
-        cells["never start"] = [_cell(row.never_started, jobs, has_margin=False) for row in result.rows]
-    if any(row.unfinished.mean != row.never_started.mean for row in result.rows):
-        cells["never end"] = [_cell(row.unfinished, jobs, has_margin=False) for row in result.rows]
+    if any(row.never_started.mean for row in result.policies):
+        cells["never start"] = [_count(row.never_started) for row in result.policies]
+    if any(row.unfinished.mean != row.never_started.mean for row in result.policies):
+        cells["never end"] = [_count(row.unfinished) for row in result.policies]
     if result.status:
-        cells["gap, %"] = list(map(_gap_cell, result.rows))
-    labels = [row.label for row in result.rows]
+        cells["excess, %"] = list(map(_excess_cell, result.policies))
+    labels = [row.label for row in result.policies]
     return ["policy", *cells], [list(row) for row in zip(labels, *cells.values(), strict=True)]
 
 
+def _queue_table(result: ComparedOverTime) -> Block:
+    """Return the waits of each queue under each policy, which show who pays for a better mean."""
+    by_queue: dict[str, list[tuple[str, QueueOverTime]]] = {}
+    for policy in result.policies:
+        for queue in policy.queues:
+            by_queue.setdefault(queue.name, []).append((policy.label, queue))
+    if len(by_queue) < 2:
+        return ""
+    unit, size = _unit(result)
+    has_never = any(policy.never_started.mean for policy in result.policies)
+
+    def time(ms: float) -> str:
+        return f"{ms / size:,.1f}"
+
+    def spread(name: str) -> Fraction:
+        means = [queue.wait.mean for _, queue in by_queue[name] if queue.wait]
+        return max(means, default=Fraction(0)) - min(means, default=Fraction(0))
+
+    rows = []
+    for name in sorted(by_queue, key=spread, reverse=True):  # a table that is cut keeps the largest changes
+        for label, queue in by_queue[name]:
+            never = [_count(queue.never_started)] if has_never else []
+            rows.append([name, label, _count(queue.jobs), _cell(queue.wait, time), *never])
+    never_head = ["never start"] if has_never else []
+    return Table(["queue", "policy", "jobs", f"wait, {unit}", *never_head], rows, may_be_cut=True)
+
+
 def _unit(result: ComparedOverTime) -> tuple[str, int]:
-    return unit_for(min((row.completion.mean for row in result.rows if row.completion), default=0) // 10)
+    return unit_for(min((row.completion.mean for row in result.policies if row.completion), default=0) // 10)
 
 
-def _cell(estimate: Estimate | None, show: Callable[[float], str], *, has_margin: bool = True) -> str:
+def _cell(estimate: Estimate | None, show: Callable[[float], str]) -> str:
     if estimate is None:
         return "-"
-    margin = f" ± {show(estimate.margin)}" if has_margin and estimate.margin is not None else ""
+    margin = f" ± {show(estimate.margin)}" if estimate.margin is not None else ""
     return show(float(estimate.mean)) + margin
 
 
-def _gap_cell(row: PolicyOverTime) -> str:
-    """Return the gap, or the range in which it lies, rounded outwards."""
+def _count(estimate: Estimate) -> str:
+    return f"{float(estimate.mean):,.1f}".removesuffix(".0")
+
+
+def _excess_cell(row: PolicyOverTime) -> str:
+    """Return the excess, or the range in which it lies, rounded outwards."""
     if row.gap is None or row.least_gap is None or row.gap == row.least_gap:
         return _cell(row.gap, lambda share: f"{100 * share:,.1f}")
     digits = 0 if row.gap.mean - row.least_gap.mean > Fraction(1, 20) else 1
@@ -113,32 +142,35 @@ def _gap_cell(row: PolicyOverTime) -> str:
 
 def notes(result: ComparedOverTime) -> Iterator[str]:
     """Yield how to read the table."""
-    yield from dict.fromkeys(each.text for row in result.rows for each in row.dropped_rules)
+    yield from dict.fromkeys(each.text for row in result.policies for each in row.dropped_rules)
     if len(result.seeds) > 1:
         yield "Figures are means over the seeds, with 95 % confidence intervals."
-    if len({row.unfinished.mean for row in result.rows}) > 1:
+    if len({row.unfinished.mean for row in result.policies}) > 1:
         yield "The policies finish different numbers of jobs, and the means leave out the others. Compare with care."
-    for row in result.rows:
+    for row in result.policies:
         if failed := [job for job in row.first.run.jobs if job.state is JobState.FAILED]:
             example = f"{failed[0].name}: {failed[0].reason}"
             yield f"Under {row.label}, {counted(len(failed), 'job')} failed, such as {example}."
+        if waiting := [job for job in row.first.run.jobs if not job.state.is_over]:
+            more = f" ({len(waiting) - 1:,} more never end)" if len(waiting) > 1 else ""
+            yield f"Under {row.label}, {waiting[0].name} {waiting[0].why_unfinished}{more}."
     if (bound := result.completion_bound) is not None:
         yield bound_text(bound, is_proved=result.status == "optimal", unit=_unit(result))
-        if others := [row.label for row in result.rows if row.first.status][1:]:
+        if others := [row.label for row in result.policies if row.first.status][1:]:
             yield f"A policy with other quotas or rules is measured against its own optimum: {series(others)}."
-        resuming = [row.label for row in result.rows if any(each.metrics.preemptions for each in row.samples)]
+        resuming = [row.label for row in result.policies if any(each.metrics.preemptions for each in row.samples)]
         if resuming:
-            yield f"There is no gap for {series(resuming)}: jobs that resume after preemption can beat that optimum."
-        if any(row.gap is None and row.label not in resuming for row in result.rows):
-            yield "A policy has no gap if it finishes other jobs than optimal, or ignores a rule such as topology."
+            yield f"There is no excess for {series(resuming)}: jobs that resume after preemption can beat that optimum."
+        if any(row.gap is None and row.label not in resuming for row in result.policies):
+            yield "A policy has no excess if it finishes other jobs than optimal, or ignores a rule such as topology."
 
 
 def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None = None) -> str:
-    """Return what the gap refers to. ``unit`` is that of the table above it."""
+    """Return what the excess refers to. ``unit`` is that of the table above it."""
     time = f"{float(bound / unit[1]):,.1f} {unit[0]}" if unit else span(bound)
     if is_proved:
-        return f"The gap is to the least mean completion time without preemption, {time}."
+        return f"The excess is over the least mean completion time without preemption, {time}."
     return (
-        "The optimum is not proved, so each gap is a range. Without preemption, the least mean completion time lies "
+        "The optimum is not proved, so each excess is a range. Without preemption, the least mean completion time lies "
         f"between the proved bound of {time} and that of optimal. A larger --time-limit may narrow the range."
     )

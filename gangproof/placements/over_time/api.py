@@ -2,43 +2,38 @@
 
 from __future__ import annotations
 
-import itertools
-import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
-from pathlib import Path
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, policy_name
 from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import CONFIG
 from gangproof.inputs.simulation_input import Jobs, SimulationInput, input_files, read_inputs
-from gangproof.output.spreadsheet import csv_lines
 from gangproof.placements.over_time.result import (
     ComparedOverTime,
     PolicyOverTime,
-    Result,
-    Sample,
     compared,
     is_same_problem,
 )
+from gangproof.placements.over_time.running import Outcome, Task, Workers, run_seeds
 from gangproof.placements.policy_grid import PolicyWithOptions, Setting, setting_text, settings_of
 from gangproof.placements.simulate.api import (
     OPTIMAL,
     OVER_TIME,
     Choice,
     knows_durations,
-    run_policy,
     starts_from_snapshot,
+    write_jobs,
 )
 from gangproof.runtime.arguments import StrPath, check_limits, value_text
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import OutputKind, check_outputs, write_text
+from gangproof.runtime.files import OutputKind, check_outputs
 from gangproof.runtime.progress import counting, shows_progress
 from reference.external.guard import RESERVED_OPTIONS
 from reference.framework import PolicyLike, get_policy
 from reference.framework.registry import is_external
-from reference.simulation.job_table import COLUMNS, job_rows
+from reference.simulation.job_table import JobRow
 
 MAX_SEEDS = 10_000
 
@@ -92,7 +87,6 @@ def compare_over_time(
     files = cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns
     reads = read_inputs([(each.policy, each.options) for each in choices], *files)
     read = reads[names.index(OPTIMAL) if OPTIMAL in names else 0]
-    all_seeds = tuple(range(seed, seed + seeds))
     warnings = list(read.warnings)
     is_grid = len(grid) > len(given)
     for number in _other_questions(read, reads):
@@ -105,23 +99,28 @@ def compare_over_time(
             reads.append(reads[number])
     may_replay = not any(knows_durations(each.policy) for each in choices)
     is_live = any(starts_from_snapshot(*each, may_replay=may_replay) for each in zip(reads, choices, strict=True))
-    if seeds > 1 and not is_live and not _is_random(read):
-        all_seeds = (seed,)
-        warnings.append("nothing is random in a trace without random failures, so only the first seed was run")
-    tasks = [
-        _Task(own, policy, choice, each, each == seed, is_live, jobs_csv is not None)
+    firsts = [
+        Task(read=own, policy=policy, choice=choice, seed=seed, is_live=is_live, lists_jobs=jobs_csv is not None)
         for (policy, _), choice, own in zip(grid, choices, reads, strict=True)
-        for each in all_seeds
     ]
-    is_parallel = len(all_seeds) > 1 or is_grid or (backend, workers, address) != ("loky", None, None)
-    results = _run_all(tasks, (backend, workers, address) if is_parallel else None, progress)
-    by_policy = [results[start : start + len(all_seeds)] for start in range(0, len(results), len(all_seeds))]
-    found = compared(read, [[result for result, _ in runs] for runs in by_policy], all_seeds, warnings, reads)
-    rows = tuple(_labelled(row, own) for row, (_, own) in zip(found.rows, grid, strict=True))
+    is_parallel = seeds > 1 or is_grid or (backend, workers, address) != ("loky", None, None)
+    where = Workers(backend, workers, address) if is_parallel else None
+    by_policy = run_seeds(firsts, range(seed, seed + seeds), where, progress)
+    if len(by_policy[0]) < seeds:
+        warnings.append("the seed has no effect on these runs, so only the first seed was run")
+    results = [[(outcome.sample, outcome.whole) for outcome in outcomes] for outcomes in by_policy]
+    found = compared(read, results, tuple(outcome.sample.seed for outcome in by_policy[0]), warnings, reads)
+    labelled = tuple(_labelled(policy, own) for policy, (_, own) in zip(found.policies, grid, strict=True))
     if jobs_csv is not None:
-        jobs = ((row.label, *job) for row, runs in zip(rows, by_policy, strict=True) for _, own in runs for job in own)
-        write_text(Path(jobs_csv), csv_lines(itertools.chain([COLUMNS], jobs)), OutputKind.JOB_RESULTS)
-    return replace(found, rows=rows)
+        write_jobs(jobs_csv, _labelled_jobs(labelled, by_policy))
+    return replace(found, policies=labelled)
+
+
+def _labelled_jobs(policies: Sequence[PolicyOverTime], by_policy: Sequence[Sequence[Outcome]]) -> Iterator[JobRow]:
+    for policy, outcomes in zip(policies, by_policy, strict=True):
+        label = policy.label
+        for outcome in outcomes:
+            yield from (job._replace(policy=label) for job in outcome.jobs)
 
 
 def _other_questions(main: SimulationInput, reads: Sequence[SimulationInput]) -> list[int]:
@@ -184,62 +183,3 @@ def _choices(names: Sequence[str | None], flags: Choice) -> list[Choice]:
         )
         for name in names
     ]
-
-
-def _is_random(read: SimulationInput) -> bool:
-    return read.trace is None or bool(read.given.settings.pod_mtbf_ms or read.given.settings.node_mtbf_ms)
-
-
-@dataclass(frozen=True, slots=True)
-class _Task:
-    """``policy`` is as the caller gave it, because another process cannot find a function by its name."""
-
-    read: SimulationInput
-    policy: PolicyLike | None
-    choice: Choice
-    seed: int
-    is_first: bool
-    is_live: bool
-    lists_jobs: bool
-
-
-_Outcome = tuple[Result, list[Sequence[object]]]
-"""A result, and the rows of its jobs without their label."""
-
-
-def _run_all(
-    tasks: Sequence[_Task],
-    where: tuple[str, int | None, str | None] | None,
-    progress: Callable[[int, int], None] | None,
-) -> list[_Outcome]:
-    def collect(results: Iterable[_Outcome]) -> list[_Outcome]:
-        found: list[_Outcome] = []
-        for result in results:
-            found.append(result)
-            if progress:
-                progress(len(found), len(tasks))
-        return found
-
-    if where is None:
-        return collect(map(_run, tasks))
-    from joblib import Parallel, cpu_count, delayed
-
-    from gangproof.runtime.backends import workers_of
-
-    backend, workers, address = where
-    with workers_of(backend, min(workers or cpu_count(), len(tasks)), address):
-        calls = (delayed(_run_elsewhere)(task, os.getcwd()) for task in tasks)  # noqa: PTH109
-        return collect(Parallel(return_as="generator", batch_size=1)(calls))
-
-
-def _run_elsewhere(task: _Task, directory: str) -> _Outcome:
-    if os.path.isdir(directory):  # noqa: PTH112 - a worker is reused, and a policy's path may be relative
-        os.chdir(directory)
-    return _run(replace(task, choice=replace(task.choice, policy=policy_name(task.policy, *OVER_TIME))))
-
-
-def _run(task: _Task) -> _Outcome:
-    result = run_policy(task.read, task.choice, task.seed, task.is_live)
-    sample = Sample(task.seed, result.run.metrics, result.completion_bound, violations=result.violations)
-    _, *jobs = job_rows([("", task.seed, result.run)] if task.lists_jobs else [])
-    return (sample, result if task.is_first else None), [job[1:] for job in jobs]

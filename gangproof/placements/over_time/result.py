@@ -1,4 +1,4 @@
-"""The result of `compare_over_time`: the means of each policy, and its gap to the optimum."""
+"""The result of `compare_over_time`: the means of each policy, and its excess over the optimum."""
 
 from __future__ import annotations
 
@@ -11,14 +11,17 @@ from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.simulation_input import SimulationInput
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row, number
 from gangproof.placements.compare.dropped_rules import DroppedRule, dropped_for_one
 from gangproof.placements.over_time.answer import over_time_document
 from gangproof.placements.simulate.api import Simulated
 from gangproof.placements.simulate.json import OVER_TIME
+from gangproof.placements.simulate.rows import row_of_run, rows_of_jobs, rows_of_queues
 from reference.cluster import Caveat, Cluster
 from reference.cluster.features import RULES, Feature, features
 from reference.simulation import Metrics
 from reference.simulation.estimates import Estimate
+from reference.simulation.metrics import QueueMetrics
 from solver_placement.comparison.same_question import is_same_question
 
 _LIMITING = frozenset({Feature.TOPOLOGY, Feature.RESERVED, Feature.USER_LIMITS, Feature.POD_AFFINITY, Feature.SPREAD})
@@ -27,7 +30,11 @@ _LIMITING = frozenset({Feature.TOPOLOGY, Feature.RESERVED, Feature.USER_LIMITS, 
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """One policy under one seed. ``gap`` is None unless it finished the same jobs as ``optimal``, by the same rules."""
+    """One policy under one seed.
+
+    Its excess is how far its mean completion time lies above the optimum, as a share of that. The excess is between
+    ``least_gap`` and ``gap``. Both are None unless it finished the same jobs as ``optimal``, by the same rules.
+    """
 
     seed: int
     metrics: Metrics
@@ -35,7 +42,18 @@ class Sample:
     gap: Fraction | None = None
     violations: tuple[str, ...] = ()
     least_gap: Fraction | None = None
-    """The gap to the best schedule found. ``gap`` is to the bound, so the gap to the optimum lies between them."""
+    """The excess over the best schedule found. ``gap`` is that over the bound."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueOverTime:
+    """The means of one queue under one policy, over the seeds under which it had jobs."""
+
+    name: str
+    jobs: Estimate
+    never_started: Estimate
+    wait: Estimate | None
+    p99_wait: Estimate | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,17 +86,23 @@ class PolicyOverTime:
     @property
     def label(self) -> str:
         """The policy with its own options and its flags."""
-        text = ":".join([self.policy, *(f"{name}={self.first.options[name]}" for name in self.own_options)])
-        if self.order != "fifo":
-            text += f" by {self.order}"
-        return f"{text}, strict" if self.strict else text
+        return self.first.label_with(self.own_options)
+
+    @property
+    def queues(self) -> tuple[QueueOverTime, ...]:
+        """The waits of each queue, by name."""
+        by_name: dict[str, list[QueueMetrics]] = {}
+        for sample in self.samples:
+            for queue in sample.metrics.queues:
+                by_name.setdefault(queue.name, []).append(queue)
+        return tuple(_queue_means(name, by_name[name]) for name in sorted(by_name))
 
 
 @dataclass(frozen=True, slots=True)
 class ComparedOverTime(AboutCluster):
-    """``rows`` are in the order of the policies. ``completion_bound`` is the mean of the bounds of ``optimal``."""
+    """``policies`` are in the given order. ``completion_bound`` is the mean of the bounds of ``optimal``."""
 
-    rows: tuple[PolicyOverTime, ...]
+    policies: tuple[PolicyOverTime, ...]
     seeds: tuple[int, ...]
     completion_bound: Fraction | None
     status: Literal["optimal", "feasible"] | None
@@ -105,13 +129,41 @@ class ComparedOverTime(AboutCluster):
 
     @property
     def policy_names(self) -> list[str]:
-        """The policy of each row."""
-        return [row.policy for row in self.rows]
+        """The name of each policy, without its options."""
+        return [policy.policy for policy in self.policies]
+
+    @property
+    def rows(self) -> list[Row]:
+        """One row for each policy and seed, with the means over the jobs, for ``pandas.DataFrame``."""
+        return [
+            {
+                **row_of_run(policy.label, sample.seed, sample.metrics),
+                "least_excess": number(sample.least_gap),
+                "excess": number(sample.gap),
+            }
+            for policy in self.policies
+            for sample in policy.samples
+        ]
+
+    @property
+    def queue_rows(self) -> list[Row]:
+        """One row for each policy, seed and queue, with its waits."""
+        return [
+            row
+            for policy in self.policies
+            for sample in policy.samples
+            for row in rows_of_queues(policy.label, sample.seed, sample.metrics)
+        ]
+
+    @property
+    def job_rows(self) -> list[Row]:
+        """One row for each policy and job, under the first seed. The file ``jobs_csv`` has all seeds."""
+        return [row for policy in self.policies for row in rows_of_jobs(policy.label, self.seeds[0], policy.first.run)]
 
     @property
     def violations(self) -> tuple[str, ...]:
         """The checks that users' policies have failed, under any seed."""
-        samples = ((row.policy, sample) for row in self.rows for sample in row.samples)
+        samples = ((row.policy, sample) for row in self.policies for sample in row.samples)
         return tuple(f"{name}, seed {sample.seed}: {each}" for name, sample in samples for each in sample.violations)
 
 
@@ -133,7 +185,7 @@ def compared(
 ) -> ComparedOverTime:
     """Return the comparison, from the results of each policy in the order of ``seeds``.
 
-    ``inputs`` has the input of each policy, by default ``read``. A gap is to the optimum of the same problem.
+    ``inputs`` has the input of each policy, by default ``read``. An excess is over the optimum of the same problem.
     """
     runs = [(first, [sample for sample, _ in results]) for results in by_policy if (first := results[0][1]) is not None]
     inputs = inputs or [read] * len(runs)
@@ -200,6 +252,16 @@ def _row(first: Simulated, samples: Sequence[Sample]) -> PolicyOverTime:
         _estimate(each.least_gap for each in samples),
         _estimate(m.bounded_slowdown for m in metrics),
         _estimate(m.queued.mean if m.queued else None for m in metrics),
+    )
+
+
+def _queue_means(name: str, by_seed: Sequence[QueueMetrics]) -> QueueOverTime:
+    return QueueOverTime(
+        name=name,
+        jobs=Estimate.of([queue.submitted for queue in by_seed]),
+        never_started=Estimate.of([queue.submitted - queue.admitted for queue in by_seed]),
+        wait=_estimate(queue.wait.mean if queue.wait else None for queue in by_seed),
+        p99_wait=_estimate(queue.wait.percentiles[99] if queue.wait else None for queue in by_seed),
     )
 
 

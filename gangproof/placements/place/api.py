@@ -15,6 +15,7 @@ from gangproof.inputs.job_table import objectives_for, with_table
 from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, reading
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.place.answer import PLACE, place_document
 from gangproof.runtime.arguments import check_choice, check_limits, fields_of, names_of
@@ -90,7 +91,7 @@ class Placed(solver_placement.Solution, AboutCluster):
         return self.cluster.caveats
 
     @property
-    def rows(self) -> list[dict[str, object]]:
+    def rows(self) -> list[Row]:
         """One row for each waiting gang, for ``pandas.DataFrame``."""
         return gang_rows(self.snapshot, self.placement)
 

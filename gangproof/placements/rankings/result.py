@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import Literal
 
 from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.gang_rows import in_whole_units
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row
 from gangproof.placements.compare.dropped_rules import DroppedRule
 from gangproof.placements.rankings.advice import is_clearly_positive
 from gangproof.placements.rankings.answer import RANKING, ranking_document
@@ -143,10 +145,20 @@ class Ranking(AboutCluster):
         return [policy.policy for policy in self.policies]
 
     @property
-    def rows(self) -> list[dict[str, object]]:
+    def rows(self) -> list[Row]:
         """One row for each ranked policy and sample, for ``pandas.DataFrame``."""
         return [
-            {"policy": policy.name, "rank": policy.rank, "sample": number, "loss": float(sample.loss), **asdict(sample)}
+            {
+                "policy": policy.name,
+                "rank": policy.rank,
+                "sample": number,
+                "loss": float(sample.loss),
+                "requested": in_whole_units(self.resource, sample.requested),
+                "waiting": in_whole_units(self.resource, sample.waiting),
+                "gangs": sample.gangs,
+                "waiting_gangs": sample.waiting_gangs,
+                "held_back": in_whole_units(self.resource, sample.held_back),
+            }
             for policy in self.policies
             for number, sample in enumerate(policy.samples, 1)
         ]

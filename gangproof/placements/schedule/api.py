@@ -18,6 +18,7 @@ from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.inputs.usage import Usage, usage
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row
 from gangproof.placements.policy_grid import one_setting
 from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
 from gangproof.placements.schedule.ray_answer import Autoscaled
@@ -71,7 +72,7 @@ class Scheduled(ScheduleResult, AboutCluster):
         return usage(self.snapshot, self.placement)
 
     @property
-    def rows(self) -> list[dict[str, object]]:
+    def rows(self) -> list[Row]:
         """One row for each waiting gang, for ``pandas.DataFrame``."""
         return gang_rows(self.snapshot, self.placement)
 

@@ -34,8 +34,8 @@ def simulation_document(result: Simulated) -> Iterator[Block]:
     yield _times_table(metrics)
     if len(metrics.queues) > 1:
         queues = [
-            (q.name, f"{q.admitted:,} of {q.submitted:,}", percent(q.dominant_share), _mean(q.wait))
-            for q in metrics.queues
+            (queue.name, f"{queue.admitted:,} of {queue.submitted:,}", percent(queue.dominant_share), _mean(queue.wait))
+            for queue in metrics.queues
         ]
         yield Table(("queue", "admitted", "dominant share", "mean wait"), queues, may_be_cut=True)
     lost = [(job.name, f"{job.state.value}: {job.reason}") for job in jobs if job.state.is_over and job.reason]
@@ -73,6 +73,8 @@ def _outcome(result: Simulated) -> Iterator[Block]:
     yield ", ".join(others)
     if m.killed:
         yield _killed_text(result)
+    if result.has_drawn_ties:
+        yield f"{run.policy} breaks ties at random, and this is one draw. Several seeds give a mean."
     if result.completion_bound is not None:
         yield _bound_text(result.completion_bound, result.gap)
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
 import sys
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from pathlib import Path
@@ -21,10 +22,12 @@ from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import unread_settings, without_config
 from gangproof.inputs.simulation_input import Jobs, SimulationInput, input_files, read_input
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.placements.policy_grid import one_setting
 from gangproof.placements.simulate.answer import simulation_document
 from gangproof.placements.simulate.json import SIMULATION
+from gangproof.placements.simulate.rows import rows_of_jobs, rows_of_queues
 from gangproof.runtime.arguments import StrPath, value_text, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
@@ -43,12 +46,13 @@ from reference.framework import Policy, PolicyLike, get_policy, policy_names
 from reference.framework.findings import as_caveats
 from reference.framework.policy import PolicyName
 from reference.framework.registry import is_external
+from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.packing.heuristic import HeuristicScheduler
 from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
 from reference.simulation.caveats import run_caveats
 from reference.simulation.default_quota import needs_default_quota
 from reference.simulation.impossible import impossible_jobs
-from reference.simulation.job_table import job_rows
+from reference.simulation.job_table import JobRow, job_rows
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.schedulers import simulated_features
@@ -59,6 +63,7 @@ from reference.simulation.snapshot import SnapshotRun, from_snapshot
 from reference.simulation.templates import Templates, WorkloadKind, split_kind
 from reference.simulation.traces import generate
 from reference.simulation.traces.fit import trace_warnings
+from reference.simulation.waits import explain_waits
 
 OPTIMAL: Final = "optimal"
 OVER_TIME: Final = (*BASELINES, OPTIMAL)
@@ -88,6 +93,8 @@ class Simulated(AboutCluster):
     """The checks that a user's policy has failed."""
     options: Mapping[str, str] = field(default_factory=dict)
     """The options that the policy was given, as on the command line."""
+    has_drawn_ties: bool = False
+    """Whether the scheduler had a random choice, so that another seed may give another run of the same jobs."""
 
     document = simulation_document
     json_format = Json("simulate_cluster", SIMULATION)
@@ -98,6 +105,28 @@ class Simulated(AboutCluster):
         if self.violations:
             return 1
         return 3 if self.status == "feasible" or self.doubts else 0
+
+    @property
+    def rows(self) -> list[Row]:
+        """One row for each job, for ``pandas.DataFrame``. The columns are those of ``jobs_csv``."""
+        return list(rows_of_jobs(self.label, self.seed, self.run))
+
+    @property
+    def queue_rows(self) -> list[Row]:
+        """One row for each queue, with its waits."""
+        return list(rows_of_queues(self.label, self.seed, self.run.metrics))
+
+    @property
+    def label(self) -> str:
+        """The policy with its options and its flags."""
+        return self.label_with(self.options)
+
+    def label_with(self, options: Iterable[str]) -> str:
+        """Return the policy with these of its options, and with its flags."""
+        text = ":".join([self.policy, *(f"{name}={self.options[name]}" for name in options)])
+        if self.order != "fifo":
+            text += f" by {self.order}"
+        return f"{text}, strict" if self.strict else text
 
     @property
     def snapshot(self) -> Cluster:  # type: ignore[override]
@@ -111,7 +140,7 @@ class Simulated(AboutCluster):
 
     @property
     def gap(self) -> Fraction | None:
-        """How far the mean completion time is above ``completion_bound``, as a share of that."""
+        """The excess: how far the mean completion time is above ``completion_bound``, as a share of that."""
         times, bound = self.run.metrics.completion, self.completion_bound
         return times.mean / bound - 1 if times and bound else None
 
@@ -180,12 +209,17 @@ def simulate_cluster(
         head = {"policy": result.policy, "order": order, "strict": strict, "seed": seed}
         write_text(Path(log), (line + "\n" for line in lines(head, result.run.log)), OutputKind.EVENT_LOG)
     if jobs_csv is not None:
-        write_text(Path(jobs_csv), csv_lines(job_rows([(result.policy, seed, result.run)])), OutputKind.JOB_RESULTS)
+        write_jobs(jobs_csv, job_rows(result.label, seed, result.run))
     if gantt is not None:
         from gangproof.placements.figures.gantt import gantt as gantt_chart
 
         write_text(Path(gantt), gantt_chart(result.run), OutputKind.PLOT)
     return result
+
+
+def write_jobs(path: StrPath, jobs: Iterable[JobRow]) -> None:
+    """Write the file of ``--jobs-csv``."""
+    write_text(Path(path), csv_lines(itertools.chain([JobRow._fields], jobs)), OutputKind.JOB_RESULTS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -228,20 +262,49 @@ def run_policy(
     if withheld := _impossible_jobs(read, start):
         text = f"{len(withheld):,} of {len(start.workload.jobs):,} jobs do not fit even on the idle nodes"
         warnings += (f"{text}, and are kept from the policy so that they block no other: {sample(withheld, 3)}",)
+    ties = SeededTies(seed)
     with monitored(start.scheduler, choice.options, start.cluster) as checked:
         run = simulate(
-            start.cluster, start.workload, checked.scheduler, settings, autoscaler, withheld=withheld, progress=progress
+            start.cluster,
+            start.workload,
+            checked.scheduler,
+            settings,
+            autoscaler,
+            withheld=withheld,
+            ties=ties,
+            progress=progress,
         )
-    seconds, violations = time.monotonic() - started, tuple(str(f) for f in checked.findings if f.is_violation)
+    seconds = time.monotonic() - started
+    explain_waits(run, start.cluster, start.scheduler, *_snapshot_policy(policy, choice.options))
     own = (
         *run_caveats(start.cluster, start.workload, start.scheduler),
         *unread_settings(read.cluster, read.other_systems, policy),
     )
     caveats = (*start.caveats, *own, *as_caveats([each for each in checked.findings if not each.is_violation]))
-    flags = policy, choice.order, choice.strict, seed
     return Simulated(
-        run, start.reduced, *flags, seconds, caveats, warnings, read.skipped_rows, start.bound, violations, options
+        run=run,
+        cluster=start.reduced,
+        policy=policy,
+        order=choice.order,
+        strict=choice.strict,
+        seed=seed,
+        seconds=seconds,
+        caveats=caveats,
+        warnings=warnings,
+        skipped_rows=read.skipped_rows,
+        completion_bound=start.bound,
+        violations=tuple(str(finding) for finding in checked.findings if finding.is_violation),
+        options=options,
+        has_drawn_ties=ties.has_drawn,
     )
+
+
+def _snapshot_policy(policy: str, options: Mapping[str, object] | None) -> tuple[Policy, Mapping[str, object]]:
+    """Return a policy that can say why a job does not fit. Baselines and users' classes decide only over time."""
+    if knows_durations(policy) or is_external(policy):
+        return get_policy("first-fit"), {}
+    _, own_options = split_kind(policy, options)
+    return get_policy(policy), own_options
 
 
 def _impossible_jobs(read: SimulationInput, start: _Start) -> list[str]:
@@ -413,6 +476,8 @@ def _adapter_differs(
 
     No adapter evicts them. That of kube-scheduler also counts pending pods against a queue, unlike an ElasticQuota.
     """
+    if policy.name == "kueue" and cluster.settings.kueue is not None:
+        return True
     if not cluster.system or policy.name != default_policy(cluster):
         return False
     if not policy.simulator or (policy.name == "kubernetes" and any(queue.maximum for queue in cluster.queues)):

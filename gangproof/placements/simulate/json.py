@@ -58,7 +58,7 @@ def _job(job: TrackedJob) -> Job:
         "queue": application.queue,
         "state": job.state,
         "arrival": job.job.arrival,
-        "reason": job.reason,
+        "reason": job.why_unfinished,
         "start": job.started,
         "end": job.ended,
         "attempts": job.attempt,
@@ -70,7 +70,7 @@ SIMULATION = View(
     "The metrics of a simulation. Times are in milliseconds, and an undefined metric is null.",
     "policy order strict options seed",
     At("run.metrics", _METRICS),
-    "seconds caveats warnings release owners skipped_rows doubts status gap violations",
+    "seconds caveats warnings release owners skipped_rows doubts status gap violations has_drawn_ties",
     completion_bound_ms="completion_bound",
     jobs=each("run.jobs", _job),
     log_entries=At("run", _log_entries),
@@ -84,15 +84,23 @@ _SAMPLE = View(
     "gap least_gap",
     completion_bound_ms="completion_bound",
 )
+_QUEUE_OVER_TIME = View(
+    "QueueOverTime",
+    "The means of one queue over the seeds under which it had jobs.",
+    "name jobs never_started",
+    wait_ms="wait",
+    p99_wait_ms="p99_wait",
+)
 _POLICY = View(
     "PolicyOverTime",
     "The means of one policy over the seeds. A margin is half of the 95 % confidence interval. "
-    "The gap to the optimum is between least_gap and gap.",
+    "The excess over the optimum is between least_gap and gap.",
     "policy order strict first.options label never_started unfinished gap least_gap bounded_slowdown dropped_rules",
     completion_ms="completion",
     wait_ms="wait",
     queued_ms="queued",
     p99_wait_ms="p99_wait",
+    queues=each("queues", _QUEUE_OVER_TIME),
     runs=each("samples", _SAMPLE),
 )
 OVER_TIME = View(
@@ -100,5 +108,5 @@ OVER_TIME = View(
     "Several policies or seeds on the same jobs. Times are in milliseconds, and an undefined metric is null.",
     "seeds status caveats warnings release owners skipped_rows doubts violations",
     completion_bound_ms="completion_bound",
-    policies=each("rows", _POLICY),
+    policies=each("policies", _POLICY),
 )

@@ -9,12 +9,14 @@ from fractions import Fraction
 from pathlib import Path
 
 from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.gang_rows import gang_rows
 from gangproof.inputs.job_table import objectives_for, policy_for, with_table
 from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups, unread_settings, without_config
 from gangproof.inputs.simulation_input import input_files
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row
 from gangproof.placements.compare.contenders import chosen_policies, rows_of
 from gangproof.placements.compare.tie_outcomes import draws_ties
 from gangproof.placements.place.api import objectives_of
@@ -65,6 +67,11 @@ class WorstCase(AboutCluster):
 
     document = worst_case_document
     json_format = Json("compare_worst_case", WORST_CASE)
+
+    @property
+    def rows(self) -> list[Row]:
+        """One row for each gang of the worst workload, as the policy places it, for ``pandas.DataFrame``."""
+        return gang_rows(self.cluster, self.placement)
 
     @property
     def weight(self) -> int:

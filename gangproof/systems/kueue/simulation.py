@@ -17,15 +17,19 @@ from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.flavors import with_flavors
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.framework.kept import Kept
+from reference.framework.seeded_ties import SeededTies
 from reference.framework.serial_numbers import serial_numbers
+from reference.schedulers.kubernetes.algorithm import Algorithm
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.bound_pods import Tables
+from reference.schedulers.kubernetes.findnode import why_unschedulable
 from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.plan import pod_spec
 from reference.schedulers.kubernetes.scheduler import Scheduler
 from reference.schedulers.kueue.backlog import Backlog
 from reference.schedulers.kueue.state import State, WorkloadState
-from reference.simulation.default_quota import capacity_of, fits_empty_nodes
+from reference.schedulers.names import pod_name
+from reference.simulation.default_quota import TOO_LARGE, capacity_of, fits_empty_nodes
 from reference.simulation.scheduler import Bound, Change, OnlineScheduler, Released
 from reference.simulation.schedulers.dynamics import DynamicsScheduler
 from reference.simulation.schedulers.handover import Handover, NeedsModel
@@ -105,7 +109,22 @@ class KueueAdapter:
         self._may_fit = functools.cache(functools.partial(fits_empty_nodes, cluster.nodes))
         self._is_settled = True
         self._has_spreading = any(group.neighbours.default_spread for gang in gangs for group in gang.task_groups)
+        self._ties: SeededTies | None = None
         self._load_nodes()
+
+    def draw_ties(self, ties: SeededTies) -> None:
+        self._ties = ties
+
+    def why_waiting(self, application: str) -> str:
+        job = self._jobs[application]
+        if self._has_default_quota and not all(map(self._may_fit, job.gang.task_groups)):
+            return str(TOO_LARGE)
+        if not job.has_quota:
+            return self._backlog.why_waiting(job.workload)
+        snapshot = self._binder.snapshot
+        snapshot.update(self._binder.cache)
+        first = next(pod for _, pods in self._waiting_pods(job) for pod in pods)
+        return f"has quota, but no nodes: {why_unschedulable(snapshot, first, snapshot.infos)}"
 
     # Nodes
 
@@ -270,18 +289,25 @@ class KueueAdapter:
     def _place(self, job: _Job) -> Iterator[tuple[TaskGroup, str]]:
         """Charge the waiting pods of a job to the nodes that kube-scheduler chooses."""
         binder = self._binder
+        algorithm = Algorithm(binder.snapshot, binder.index, binder.options, ties=self._ties)
+        for group, pods in self._waiting_pods(job):
+            nodes = []
+            for pod in pods:
+                binder.snapshot.update(binder.cache)
+                if (best := algorithm.find(pod, None)) is None:
+                    break
+                nodes.append(best.node.name)
+                self._charge_node(best.node.name, group, 1)
+            yield from ((group, node) for node in sorted(nodes))
+
+    def _waiting_pods(self, job: _Job) -> Iterator[tuple[TaskGroup, Iterator[Pod]]]:
+        """Yield each open task group of an admitted job with its pods that have no node, named as in the model."""
         present = Counter(group.name for group, _ in job.pods.values())
         for pod_set, assignment in zip(job.workload.spec.pod_sets, job.workload.admission, strict=True):
             if (group := job.groups.get(pod_set.name)) is None:
                 continue
             flavors = [self._state.flavors[name] for _, name in assignment.flavors]
             constraints = with_flavors(group.constraints, pod_set, flavors)
-            pod = Pod(job.gang.name, pod_spec(group.pod_resource, group.neighbours, constraints, priority=0))
-            nodes = []
-            for _ in range(group.max_pods - present[group.name]):
-                binder.snapshot.update(binder.cache)
-                if (best := binder.index.find(pod)) is None:
-                    break
-                nodes.append(best.node.name)
-                self._charge_node(best.node.name, group, 1)
-            yield from ((group, node) for node in sorted(nodes))
+            spec = pod_spec(group.pod_resource, group.neighbours, constraints, priority=0)
+            numbers = range(group.max_pods - present[group.name])
+            yield group, (Pod(pod_name(job.gang.name, group.name, number), spec) for number in numbers)

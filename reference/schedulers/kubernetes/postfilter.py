@@ -233,7 +233,7 @@ def _in_any_order(candidates: Candidates, tied: list[Unit], lost: list[Unit], ti
         near = candidates.on(node for _, node in candidates.pods[own[0]]).intersection(tied)
         if near.difference(own) and not near.isdisjoint(lost) and not near.issubset(lost):
             usual = len(first.intersection(own))
-            count = ties.choose([usual, *(n for n in range(len(own) + 1) if n != usual)])
+            count = ties.break_tie([usual, *(n for n in range(len(own) + 1) if n != usual)])
             first = first.difference(own).union(own[:count])
     return sorted(tied, key=lambda unit: unit not in first)
 

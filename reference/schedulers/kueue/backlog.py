@@ -11,6 +11,7 @@ from typing import Final
 from reference.cluster.flavor_quota import FlavorResource, QuotaNode
 from reference.cluster.settings.kueue import Workload
 from reference.schedulers.kueue.admission import Admission, shape_of
+from reference.schedulers.kueue.reasons import why_no_quota
 from reference.schedulers.kueue.state import State, WorkloadState
 
 _RANK: Final = operator.attrgetter("rank")
@@ -87,9 +88,13 @@ class Backlog:
             self.discard(workload)
         return run
 
+    def why_waiting(self, workload: WorkloadState) -> str:
+        """Return why a Workload gets no quota."""
+        return str(why_no_quota(_Run(self), workload))
+
 
 class _Run(Admission):
-    """It decides as a new ``Admission`` does. Its ``workloads`` stay empty, so it explains nothing."""
+    """It decides as a new ``Admission`` does. Its ``workloads`` stay empty."""
 
     def __init__(self, backlog: Backlog) -> None:
         self._backlog = backlog

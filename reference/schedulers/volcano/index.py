@@ -97,6 +97,15 @@ class NodeIndex:
             heapq.heappop(order.heap)
         return None
 
+    def all_best(self, task: Task, admits: Admits, ranker: Ranker) -> list[NodeInfo]:
+        """Return all nodes of the best rank, in order."""
+        first = self.best(task, admits, ranker)
+        if first is None:
+            return []
+        ranks = self._order(task, admits, ranker).current
+        best = ranks[self._place[first.name]]
+        return [node for node, rank in zip(self.nodes, ranks, strict=True) if rank == best]
+
     def best_with_spreading(
         self, task: Task, admits: Admits, ranker: Ranker, around: Neighbourhood, weight: int, counts_on_host: bool
     ) -> NodeInfo:

@@ -430,14 +430,24 @@ class Session:
             elif len(batch) == 1 and (weight := batch[0].spreading_weight(task)) and not self.pre_predicate(task):
                 on_host = self.configuration.spreads_over_hosts
                 return self.index.best_with_spreading(task, self.admits, self.rank, self.around, weight, on_host)
+        elif self.configuration.index and self._are_ranks_enough(task):
+            return self._one_of(task, self.index.all_best(task, self.admits, self.rank))
         return self.best_of(task, self.index.nodes, "")
+
+    def _are_ranks_enough(self, task: Task) -> bool:
+        """Return whether the tied nodes are just those of the best rank."""
+        is_sampled = self.ties.nodes and self.ties.nodes.is_sampled
+        has_batch_scores = any(plugin.has_batch_order(task, "") for plugin in self._batch_order)
+        return not (is_sampled or has_batch_scores or self.pre_predicate(task))
 
     def best_of(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> NodeInfo | None:
         """Return the best of ``nodes``: room now before room later, then the highest score, then by name.
 
         ``near`` is the HyperNode of the job's other tasks, if it has a topology.
         """
-        tied = self._tied(task, nodes, near)
+        return self._one_of(task, self._tied(task, nodes, near))
+
+    def _one_of(self, task: Task, tied: Sequence[NodeInfo]) -> NodeInfo | None:
         if self.ties.nodes is None:
             return tied[0] if tied else None
         owner = task.job.name, task.role, task.shape

@@ -43,7 +43,8 @@ class Ties:
                 shape = task.spec.resreq, task.spec.constraints, rules, has_spare_pods and task.spec.role
                 shapes.setdefault(shape, deque()).append((position, task))
             while left := sorted(filter(None, shapes.values()), key=lambda own: own[0][0]):
-                yield self.choices.choose_once(left, ("UIDs", *(own[0][1].name for own in left))).popleft()[1]
+                question = ("UIDs", *(own[0][1].name for own in left))
+                yield self.choices.break_tie(left, question, may_last=True).popleft()[1]
 
     def queue(self, queue: str) -> Key:
         return (queue,)

@@ -15,6 +15,7 @@ from reference.dynamics.model import DEADLINE
 from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
+from reference.framework.seeded_ties import SeededTies
 from reference.framework.serial_numbers import serial_numbers
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.model import SimulatedModel
@@ -100,6 +101,14 @@ class DynamicsScheduler:
             self._stages[name] = max(job.durations)
         durations = tuple(self._stages.get(name, given[group.name]) for group in app.task_groups)
         return replace(job, application=replace(app, name=job.name), durations=durations, has_controller=True)
+
+    def draw_ties(self, ties: SeededTies) -> None:
+        self._model.scheduler.choices = ties
+
+    def why_waiting(self, application: str) -> str:
+        gangs, _ = self._state.members.get(self._workloads.get(application, ""), ([], []))
+        causes = self._state.causes
+        return next((str(causes[gang.name]) for gang in gangs if gang.name in causes), "")
 
     def add_node(self, node: Node, now: int) -> None:
         if all(each.name != node.name for each in self._state.base.nodes):

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from reference.cluster import Application, Node
+from reference.framework.seeded_ties import SeededTies
 from reference.simulation.scheduler import Change, OnlineScheduler
 from reference.simulation.schedulers.dynamics import DynamicsScheduler
 from reference.simulation.workload import Job
@@ -24,7 +25,9 @@ class Handover:
         self.knows = model.knows
         self.active = adapter
         self._model = model
-        self._missed: list[Callable[[OnlineScheduler], Any]] = []
+        self._ties = SeededTies(0)
+        self._missed: list[tuple[int, Callable[[OnlineScheduler], Any]]] = []
+        """The calls that only the adapter has had, each with its time."""
 
     def _call(self, method: str, *arguments: object) -> Any:
         call = operator.methodcaller(method, *arguments)
@@ -33,13 +36,28 @@ class Handover:
                 result = call(self.active)
             except NeedsModel:
                 self.active = self._model
-                for missed in self._missed:
-                    missed(self._model)
-                self._missed.clear()
+                self._catch_up()
             else:
-                self._missed.append(call)
+                self._missed.append((self._ties.now, call))
                 return result
         return call(self._model)
+
+    def _catch_up(self) -> None:
+        """Repeat each call at its time, so that the model draws the same ties."""
+        now = self._ties.now
+        for time, missed in self._missed:
+            self._ties.set_clock(time)
+            missed(self._model)
+        self._ties.set_clock(now)
+        self._missed.clear()
+
+    def draw_ties(self, ties: SeededTies) -> None:
+        self._ties = ties
+        self._call("draw_ties", ties)
+
+    def why_waiting(self, application: str) -> str:
+        reason: str = self._call("why_waiting", application)
+        return reason
 
     def follow_controller(self, job: Job) -> Job:
         return self._model.follow_controller(job)

@@ -14,6 +14,7 @@ from reference.cluster import Application, Cluster, Node, TaskGroup
 from reference.cluster.features import Feature
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.framework.quotas import Quotas
+from reference.framework.seeded_ties import SeededTies
 from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.domains import Keys, labelled
 from reference.schedulers.kubernetes import Scheduler
@@ -69,6 +70,9 @@ class KubernetesScheduler:
         self._keys: set[Keys] = set()
         """The combinations of labels that gangs need. A PodGroup has one key, so nodes get a label for each."""
         self._changes: list[Change] = []
+
+    def draw_ties(self, ties: SeededTies) -> None:
+        self.scheduler.ties = ties
 
     def add_node(self, node: Node, now: int) -> None:
         self._advance(now)

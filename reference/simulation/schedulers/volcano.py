@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
+from reference.framework.seeded_ties import SeededTies
 from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.volcano.api import ROOT, TaskSpec, TaskStatus
 from reference.schedulers.volcano.backlog import BacklogScheduler
@@ -64,6 +65,9 @@ class VolcanoScheduler:
     def follow_controller(self, job: Job) -> Job:
         self._jobs[job.name] = replace(job, has_controller=True) if self._templates.is_volcano_job(job) else job
         return self._jobs[job.name]
+
+    def draw_ties(self, ties: SeededTies) -> None:
+        self.scheduler.ties.choices = self.scheduler.ties.nodes = ties
 
     def add_node(self, node: Node, now: int) -> None:
         self._is_settled = False

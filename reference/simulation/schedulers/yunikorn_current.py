@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.cluster.settings.yunikorn import YuniKornSettings
+from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.yunikorn.current.batch import NAME
 from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
@@ -29,6 +30,9 @@ class CurrentYuniKornScheduler:
         self._changes: list[Change] = []
         self._looks: deque[int] = deque()
         """The times at which asks become old enough to reserve a node. Upstream cycles continuously."""
+
+    def draw_ties(self, ties: SeededTies) -> None:
+        self.run.partition.choices = ties
 
     def add_node(self, node: Node, now: int) -> None:
         self._at(now).partition.add_node(node)

@@ -211,13 +211,13 @@ def test_mapped_columns_have_the_same_rules_for_empty_cells_and_units():
 
 def test_every_named_level_of_an_index_is_a_column():
     jobs = pd.DataFrame([{"name": "train", "members": 2, "gpus": 8}]).set_index(["name", "members"])
-    assert first_fit(jobs).rows[0]["nodes"] == {"node-1": 1, "node-2": 1}
+    assert first_fit(jobs).rows[0]["nodes"] == "node-1 node-2"
 
 
 def test_missing_values_and_arrays_change_no_other_cell():
     jobs = [{"name": "a", "gpus": 1, "cpus": pd.NA, "node_selector": "rack=1", "shape": np.array([1, 2])}]
     nodes = pd.DataFrame({"gpus": [8, 8], "rack": [None, 1]})
-    assert first_fit(jobs, nodes).rows[0]["nodes"] == {"node-2": 1}
+    assert first_fit(jobs, nodes).rows[0]["nodes"] == "node-2"
 
 
 @pytest.mark.parametrize("columns", [{"gpus": 1}, "gpus=1"])
@@ -262,7 +262,7 @@ def test_any_collection_lists_the_nodes_of_a_job(cell):
 @pytest.mark.parametrize("selector", [{"rack": 2, "pool": "a"}, ["rack=2", "pool=a"], "rack=2,pool=a"])
 def test_a_selector_may_be_a_dictionary_or_a_list(selector):
     nodes = [{"gpus": 8, "rack": rack, "pool": "a"} for rack in (1, 2)]
-    assert first_fit([{"gpus": 1, "node_selector": selector}], nodes).rows[0]["nodes"] == {"node-2": 1}
+    assert first_fit([{"gpus": 1, "node_selector": selector}], nodes).rows[0]["nodes"] == "node-2"
 
 
 def test_a_job_that_asks_for_gpus_waits_on_nodes_without_any():
@@ -296,7 +296,7 @@ def test_a_dataframe_works_wherever_the_path_of_a_table_does(table, tmp_path):
     def answers(jobs):
         yield gangproof.simulate_cluster(jobs, "first-fit", nodes="1:gpu=8", log=tmp_path / "log").run.metrics
         yield gangproof.simulate_cluster(example, "first-fit", trace=jobs).run.metrics
-        yield gangproof.compare_over_time(jobs, ["first-fit"], nodes="1:gpu=8").rows[0].samples[0].metrics
+        yield gangproof.compare_over_time(jobs, ["first-fit"], nodes="1:gpu=8").policies[0].samples[0].metrics
         yield gangproof.schedule([example, jobs]).placement
 
     assert list(answers(frame)) == list(answers(path))

@@ -94,8 +94,8 @@ def test_a_configuration_applies_over_time(save, trace, policy, scheduler, old, 
     rows = [policy, (policy, {"config": save("new.yaml", new)})]
     result = gp.compare_over_time(save("old.yaml", *NODES, old), rows, trace=trace)
     alone = gp.simulate_cluster(save("edited.yaml", *NODES, new), policy, trace=trace)
-    assert result.rows[1].first.run.metrics == alone.run.metrics
-    assert result.rows[0].wait.mean > result.rows[1].wait.mean == 0
+    assert result.policies[1].first.run.metrics == alone.run.metrics
+    assert result.policies[0].wait.mean > result.policies[1].wait.mean == 0
 
 
 def test_a_grid_of_options_has_a_row_for_each_value(save):
@@ -121,7 +121,7 @@ def test_another_quota_has_its_own_optimum(save):
 
 def test_another_quota_has_its_own_optimum_over_time(save, trace):
     rows = ["kueue", f"kueue:config={save('less.yaml', cluster_queue('all', 30))}", "optimal"]
-    _, limited, best, own_best = gp.compare_over_time(save("in.yaml", *NODES, *KUEUE), rows, trace=trace).rows
+    _, limited, best, own_best = gp.compare_over_time(save("in.yaml", *NODES, *KUEUE), rows, trace=trace).policies
     assert limited.completion == own_best.completion != best.completion
     assert (limited.gap.mean, own_best.label.partition("=")[0]) == (0, "optimal:config")
 
@@ -135,7 +135,7 @@ def test_each_scheduler_gets_its_own_queues(save, trace):
     queue = thing("scheduling.volcano.sh/v1beta1", "Queue", "default", spec={"capability": {"cpu": 30}})
     own = [*NODES, volcano("binpack"), queue]
     both = save("both.yaml", *own, *KUEUE)
-    row, _ = gp.compare_over_time(both, ["volcano", "kueue"], trace=trace).rows
+    row, _ = gp.compare_over_time(both, ["volcano", "kueue"], trace=trace).policies
     assert row.first.run.metrics == gp.simulate_cluster(save("own.yaml", *own), trace=trace).run.metrics
     assert row.wait.mean > 0
     forced = gp.simulate_cluster(both, "volcano", trace=trace, system="kueue")

@@ -10,6 +10,7 @@ from gangproof.systems.kueue.simulation import KueueAdapter, with_adapter
 from reference.cluster import Application, InterPodConstraints, Resources, TaskGroup
 from reference.cluster.node import Operator, Requirement
 from reference.dynamics import Model
+from reference.framework.seeded_ties import SeededTies
 from reference.manifests import System
 from reference.simulation.engine import simulate
 from reference.simulation.schedulers.dynamics import DynamicsScheduler
@@ -98,7 +99,8 @@ def compare(seed, has_services=False):
     )
     model, spare = (DynamicsScheduler(Model(cluster, scheduler_of("kueue", None))) for _ in range(2))
     quick = with_adapter(spare, cluster, workload)
-    expected, found = (list(simulate(cluster, workload, scheduler, settings).log) for scheduler in (model, quick))
+    runs = (simulate(cluster, workload, scheduler, settings, ties=SeededTies(seed)) for scheduler in (model, quick))
+    expected, found = (list(run.log) for run in runs)
     return expected, found, isinstance(quick.active, KueueAdapter)
 
 

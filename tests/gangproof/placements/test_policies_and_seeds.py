@@ -53,7 +53,7 @@ def test_starving_jobs_is_shown_and_gets_no_gap(files, capsys):
         return {}
 
     result = gangproof.compare_over_time("nodes.csv", [idle, "optimal"], trace="jobs.csv")
-    assert [(row.label, row.never_started.mean, row.gap) for row in result.rows] == [
+    assert [(row.label, row.never_started.mean, row.gap) for row in result.policies] == [
         ("idle", 4, None),
         ("optimal", 1, Estimate(0, None)),
     ]
@@ -102,14 +102,14 @@ def test_the_pods_of_openb_use_the_gpus_of_kubernetes_nodes(files):
 
 @pytest.mark.parametrize("others", [["first-fit"], ["easy"]])
 def test_the_own_scheduler_gets_the_same_jobs_as_the_others(others):
-    rows = gangproof.compare_over_time(SPARK, ["yunikorn-current", *others]).rows
+    rows = gangproof.compare_over_time(SPARK, ["yunikorn-current", *others]).policies
     own, other = ([(job.name, job.job.arrival, job.job.durations) for job in row.first.run.jobs] for row in rows)
     assert own == other
 
 
 @pytest.mark.parametrize("workers", [1, pytest.param(2, marks=pytest.mark.slow)])
 def test_seeds_give_the_mean_of_single_runs(workers):
-    (row,) = gangproof.compare_over_time(SPARK, "easy", seed=5, seeds=3, workers=workers).rows
+    (row,) = gangproof.compare_over_time(SPARK, "easy", seed=5, seeds=3, workers=workers).policies
     means = [gangproof.simulate_cluster(SPARK, "easy", seed=seed).run.metrics.completion.mean for seed in (5, 6, 7)]
     assert row.completion.mean == sum(means) / 3
     assert row.completion.margin == pytest.approx(4.3027 * statistics.stdev(map(float, means)) / 3**0.5, rel=1e-4)

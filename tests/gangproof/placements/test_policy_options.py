@@ -88,7 +88,7 @@ def test_a_grid_has_a_row_for_each_setting(capsys, workers):
 
 def test_own_options_replace_the_common_ones():
     policies = ["easy", ("easy", {"backfill": "any"})]
-    rows = gangproof.compare_over_time("a.swf", policies, options={"backfill": "none"}).rows
+    rows = gangproof.compare_over_time("a.swf", policies, options={"backfill": "none"}).policies
     assert [row.wait.mean for row in rows] == [Fraction(220_000, 3), 30_000]
 
 
@@ -130,9 +130,9 @@ def test_the_range_of_an_unproved_gap_contains_the_true_gap():
     proved, rough = (
         gangproof.compare_over_time("jobs.csv", ["easy", "optimal"], nodes="1:gpu=4", time_limit=t) for t in (60, 0)
     )
-    assert proved.rows[0].least_gap == proved.rows[0].gap
+    assert proved.policies[0].least_gap == proved.policies[0].gap
     low, high = map(float, columns(rough)[1][0][-1].split(" to "))
-    assert low <= 100 * proved.rows[0].gap.mean <= high
+    assert low <= 100 * proved.policies[0].gap.mean <= high
     assert max(map(len, printed(rough).splitlines())) <= 80
 
 
@@ -143,10 +143,10 @@ def test_a_policy_whose_jobs_resume_may_beat_the_optimum_and_has_no_gap():
     Path("s.json").write_text('{"gangproof": "simulation/v1", "preemption": {"resume": true}}')
     own, best = gangproof.compare_over_time(
         "jobs.csv", ["kubernetes", "optimal"], nodes="1:gpu=1", settings="s.json"
-    ).rows
+    ).policies
     assert own.completion.mean < best.completion.mean == 80_000
     assert own.gap is own.least_gap is None
-    _, (jobs, starts, ends) = _spans(own.first.run.jobs, 10**6)
+    _, (jobs, starts, ends) = _spans(own.first.run.jobs, 0, 10**6)
     assert (jobs.tolist(), (ends - starts).tolist()) == ([0, 0, 1], [50_000, 50_000, 10_000])
 
 

@@ -118,7 +118,7 @@ def test_a_mapped_column_of_nodes_is_never_ignored():
 def test_a_column_of_models_selects_nodes_if_it_names_theirs(scheduled, column, cells, hosts):
     jobs = f"name,gpus,{column}\nx,1,{cells[0]}\ny,1,{cells[1]}\n"
     result = scheduled(jobs, "name,model,gpus\na,A100,8\nh,H100,8\n")
-    assert [list(row["nodes"]) for row in result.rows] == hosts
+    assert [row["nodes"].split() for row in result.rows] == hosts
 
 
 @pytest.mark.parametrize(
@@ -134,7 +134,7 @@ def test_a_column_of_models_selects_nodes_if_it_names_theirs(scheduled, column, 
 def test_a_model_may_be_absent_or_a_word_of_a_longer_name(scheduled, column, cell, hosts):
     nodes = "name,model,gpus\na,NVIDIA-A100-SXM4,8\nh,NVIDIA-H100-PCIe,8\n"
     (row,) = scheduled(f"name,gpus,{column}\nx,1,{cell}\n", nodes).rows
-    assert list(row["nodes"]) == hosts
+    assert row["nodes"].split() == hosts
 
 
 def test_a_listed_job_does_not_fill_an_empty_cell_of_use(scheduled):

@@ -148,7 +148,7 @@ def test_groups_add_to_a_file_of_nodes(tmp_path):
     (tmp_path / "nodes.csv").write_text("name,nvidia.com/gpu,used_gpus,memory_gib\nn1,8,3,512\n")
     jobs = [{"gpus": 8, "members": 2, "memory_gib": 64}]
     result = gangproof.schedule(jobs, "first-fit", nodes=[tmp_path / "nodes.csv", "2:gpu=8"])
-    assert result.rows[0]["nodes"] == {"added-1": 1, "added-2": 1}
+    assert result.rows[0]["nodes"] == "added-1 added-2"
 
 
 def test_an_added_node_does_not_get_the_memory_of_a_node_without_gpus(tmp_path):

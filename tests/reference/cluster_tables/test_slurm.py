@@ -17,6 +17,10 @@ RECORDED = {path.stem: path.read_text() for path in (ROOT / "tests/data/slurm").
 HEADER = "JOBID|PARTITION|STATE|NODES|TRES_ALLOC|NODELIST(REASON)\n"
 
 
+def pods_by_node(result):
+    return {cell.node: cell.count for cell in result.placement.assignments}
+
+
 def node(name, used=0, state="MIXED", partitions="gpu", gres="gpu:a100:8(S:0-1)", cpus=None):
     cpus = used if cpus is None else cpus
     return (
@@ -100,7 +104,7 @@ def test_a_job_gets_distinct_nodes_of_its_partition(scheduled, policy):
     nodes = node("a", partitions="other") + node("b", partitions="other,gpu") + node("c", 6)
     jobs = HEADER + job(2, 3, nodes=2) + job(1, 6, nodes=2)
     result = scheduled(jobs, nodes, policy)
-    assert {row["name"]: sorted(row["nodes"]) for row in result.rows if row["starts"]} == {"2": ["b", "c"]}
+    assert {row["name"]: row["nodes"].split() for row in result.rows if row["starts"]} == {"2": ["b", "c"]}
 
 
 def test_distinct_nodes_reveal_fragmentation(tmp_path):
@@ -120,7 +124,7 @@ def test_a_job_does_not_span_its_partitions(scheduled):
 
 
 def test_a_count_of_nodes_is_a_minimum(scheduled):
-    assert scheduled(HEADER + job(1, 12), node("a") + node("b", 4)).rows[0]["nodes"] == {"a": 8, "b": 4}
+    assert pods_by_node(scheduled(HEADER + job(1, 12), node("a") + node("b", 4))) == {"a": 8, "b": 4}
 
 
 def test_only_jobs_that_wait_for_nodes_take_part(scheduled):
@@ -201,7 +205,7 @@ def with_column(name, *rows):
 @pytest.mark.parametrize(("excluded", "hosts"), [("a1", {"a2": 1}), ("a2", {"a1": 1}), ("a[1-2]", {})])
 def test_a_job_avoids_its_excluded_nodes(scheduled, excluded, hosts):
     result = scheduled(with_column("EXC_NODES", (job(1, 1), excluded)), node("a1") + node("a2"))
-    assert result.rows[0]["nodes"] == hosts
+    assert pods_by_node(result) == hosts
 
 
 def test_a_job_that_shares_nodes_only_with_its_user_takes_no_part(scheduled):
@@ -328,7 +332,7 @@ def test_a_comparison_never_clears_a_policy_that_starts_such_a_job(tmp_path, pol
 )
 def test_a_job_spans_more_nodes_than_shown_if_its_row_allows_it(scheduled, row, hosts, is_assumed):
     result = scheduled(FULL_HEADER + row, node("a", 4) + node("b", 4) + node("c", 4))
-    assert set(result.rows[0]["nodes"]) == hosts
+    assert set(pods_by_node(result)) == hosts
     assert any("-N" in warning for warning in result.warnings) == is_assumed
     assert set(result.doubts) == ({"1"} if hosts else set())  # with -N 1, the same row would wait
 
@@ -368,7 +372,7 @@ def test_other_gres_are_counted_or_else_in_doubt(scheduled, has, in_use, asks, h
     rows = (full_row(name, 1, "Priority", f"gres/gpu:1,gres/{asks}||") for name in (1, 2))
     special = node("b", 1, gres=f"gpu:8,{has} GresUsed=gpu:1,{in_use}")
     result = scheduled(FULL_HEADER + "".join(rows), node("a") + special)
-    assert ([host for row in result.rows for host in row["nodes"]], set(result.doubts)) == (hosts, doubts)
+    assert ([host for row in result.rows for host in row["nodes"].split()], set(result.doubts)) == (hosts, doubts)
 
 
 @pytest.mark.parametrize(
@@ -433,7 +437,7 @@ def test_added_nodes_join_the_partitions_and_do_not_contradict_slurm(tmp_path):
     (tmp_path / "squeue").write_text(HEADER + job(1, 8, tres=",gres/gpu:a100=8"))
     (tmp_path / "nodes").write_text(node("a", 4) + node("b", partitions="other"))
     result = gangproof.schedule(tmp_path / "squeue", nodes=[tmp_path / "nodes", "1:gpu=8,cpu=96"])
-    assert (result.rows[0]["nodes"], doubted(result)) == ({"added-1": 1}, set())
+    assert (pods_by_node(result), doubted(result)) == ({"added-1": 1}, set())
 
 
 JSON = '{"meta": {"plugin": {"data_parser": "data_parser\\/v0.0.40"}}, "jobs": []}'
@@ -559,7 +563,7 @@ def test_a_job_that_may_use_its_owners_node_may_leave_room_for_another(scheduled
 def test_the_counts_of_gres_have_slurms_units(scheduled, asks, hosts):
     row = full_row(1, 1, "Priority", f"gres/gpu:1,gres/{asks}||")
     result = scheduled(FULL_HEADER + row, node("a") + node("b", gres="gpu:8,tmp:1000M"))
-    assert (list(result.rows[0]["nodes"]), result.doubts) == (hosts, {})
+    assert (list(pods_by_node(result)), result.doubts) == (hosts, {})
 
 
 @pytest.mark.parametrize(

@@ -58,7 +58,7 @@ def test_a_score_that_spreads_still_keeps_racks_and_quotas():
     cluster = gangproof.schedule(jobs, spread, nodes=[{"gpus": 8, "rack": rack} for rack in "xyxy"]).snapshot
     limited = Queue("root", Resources(gpu=6000), children=[Queue("root.default")])
     result = gangproof.schedule(replace(cluster, queues=limited), spread)
-    assert [row["nodes"] for row in result.rows] == [{"node-1": 1, "node-3": 1}, {}]
+    assert [row["nodes"] for row in result.rows] == ["node-1 node-3", ""]
 
 
 @pytest.mark.extended

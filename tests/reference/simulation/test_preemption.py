@@ -143,8 +143,8 @@ def test_easy_is_the_same_on_one_node_and_on_several(durations):
 
 def test_a_slowdown_is_rounded():
     result = run("shortest-remaining-time", [job("a", 0, 20, 4), job("b", 0, 30, 4)])
-    header, _, row = job_rows([("srt", 0, result)])
-    assert str(row[header.index("bounded_slowdown")]) == "1.666667"
+    _, row = job_rows("srt", 0, result)
+    assert str(row.bounded_slowdown) == "1.666667"
 
 
 def test_slowdown_and_time_queued_by_hand():
@@ -153,10 +153,9 @@ def test_slowdown_and_time_queued_by_hand():
     )
     assert result.metrics.bounded_slowdown == (Fraction(50, 40) + 1 + 1) / 3
     assert (result.metrics.wait.largest, result.metrics.queued.largest) == (1000, 10_000)
-    header, *rows = job_rows([("srt", 0, result)])
-    columns = dict(zip(header, zip(*rows, strict=True), strict=True))
-    assert columns["queued_ms"] == (10_000, 0, 1000, 50_000)
-    assert columns["bounded_slowdown"] == (1.25, 1, 1, None)
+    rows = list(job_rows("srt", 0, result))
+    assert [row.queued_ms for row in rows] == [10_000, 0, 1000, 50_000]
+    assert [row.bounded_slowdown for row in rows] == [1.25, 1, 1, None]
 
 
 @pytest.mark.extended

@@ -11,6 +11,7 @@ import pytest
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, SortPolicy, TaskGroup
 from reference.cluster import Settings as SystemSettings
 from reference.cluster.settings.volcano import STOCK_TIERS, VolcanoSettings
+from reference.framework.seeded_ties import SeededTies
 from reference.simulation import Job, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.workload import NodeChange
@@ -91,7 +92,7 @@ def events(policy: str, seed: int) -> list[str]:
     workload = random_backlog(random, cluster, policy)
     scheduler = make(policy, cluster, options=random_options(random, policy))
     settings = Settings(seed=seed, pod_mtbf_ms=random.choice([None, 30_000]), attempts=3)
-    return list(lines({}, simulate(cluster, workload, scheduler, settings).log))
+    return list(lines({}, simulate(cluster, workload, scheduler, settings, ties=SeededTies(seed)).log))
 
 
 @pytest.mark.parametrize("policy", SHORTCUTS)

@@ -154,8 +154,8 @@ def test_the_optimum_equals_enumeration(seed, jobs):
 def test_no_policy_that_finishes_every_job_beats_the_bound(seed, time_limit):
     cluster, workload = instance(random.Random(seed), 6, racks=False)
     result = gangproof.compare_over_time(cluster, (*POLICIES, "optimal"), trace=workload, time_limit=time_limit)
-    best = result.rows[-1].first.run.metrics
-    for row in result.rows:
+    best = result.policies[-1].first.run.metrics
+    for row in result.policies:
         metrics = row.first.run.metrics
         assert metrics.finished <= best.finished
         if metrics.finished == best.finished > 0:

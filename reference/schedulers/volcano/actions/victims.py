@@ -117,7 +117,7 @@ def drawn_victims(session: Session, candidates: list[Task], select: Callable[[li
 
     if all(set(after(own)) == set(victims) for own in kinds.values()):
         return victims
-    counts = (choices.choose(range(len(own) + 1), (kind, own[0].node, len(own))) for kind, own in kinds.items())
+    counts = (choices.break_tie(range(len(own) + 1), (kind, own[0].node, len(own))) for kind, own in kinds.items())
     return after([task for own, count in zip(kinds.values(), counts, strict=True) for task in own[:count]])
 
 
@@ -125,5 +125,5 @@ def drawn_nodes(session: Session, names: list[str]) -> list[str]:
     """Return nodes that upstream tries in random order. Each can be first, and then is so in all sessions of a run."""
     if session.ties.choices is None or not names:
         return names
-    first = session.ties.choices.choose(names, tuple(names))
+    first = session.ties.choices.break_tie(names, tuple(names))
     return [first, *(name for name in names if name != first)]

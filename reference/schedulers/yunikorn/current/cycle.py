@@ -103,7 +103,7 @@ def _first(partition: PartitionState, queue: QueueState, of_leaf: OfLeaf) -> Res
     """Return the first result of any leaf, visiting children in sorted order."""
     if queue.is_leaf:
         return of_leaf(partition, queue)
-    for child in queue.sorted_children():
+    for child in queue.sorted_children(partition.choices):
         result = _first(partition, child, of_leaf) if child.children else of_leaf(partition, child)
         if result is not None:
             return result

@@ -397,7 +397,7 @@ def _with_ties_drawn(ordered: list[Request], choices: Choices, limit: int | None
             for position, pod in enumerate(tied):
                 kinds.setdefault((pod.application, pod.task_group, pod.resources), position)
             question = limit, tuple(pod.key for pod in tied)  # a repeated run with a limit reuses keys for other pods
-            yield tied.pop(choices.choose(list(kinds.values()), question))
+            yield tied.pop(choices.break_tie(list(kinds.values()), question))
 
 
 def _falls_short(freed: Mapping[str, int], ask: Resources) -> bool:

@@ -17,6 +17,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from reference.cluster import NOTHING, Limit, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy
+from reference.framework.choices import Choices
+from reference.framework.seeded_ties import SeededTies
 
 if TYPE_CHECKING:
     from reference.schedulers.yunikorn.current.application import Application
@@ -281,13 +283,16 @@ class QueueState:
         self._rank = self._sorted = self._priority = self._unused = self._left = None
         self._shares_of.clear()
 
-    def sorted_children(self) -> list[QueueState]:
+    def sorted_children(self, choices: Choices | None = None) -> list[QueueState]:
         """Return the children with pending asks: by priority, then smallest share, then more pending.
 
-        Upstream's insertion sort starts from the order of a Go map. This starts from the most likely one.
+        Upstream's insertion sort starts from the order of a Go map. A simulation draws that order. Any other run
+        starts from the most likely one.
         """
         if self._sorted is None:
             children = [child for child in self.children if not child.pending.is_zero()]
+            if len(children) > 1 and isinstance(choices, SeededTies):
+                children = [child for child in self._in_map_order(choices) if not child.pending.is_zero()]
             if len(self.children) > _SMALL_MAP:
                 children.sort(key=self._cached_rank)
                 self._sorted = [
@@ -296,6 +301,13 @@ class QueueState:
             else:
                 self._sorted = self._insertion_sort(children) if len(children) > 1 else children
         return self._sorted
+
+    def _in_map_order(self, ties: SeededTies) -> list[QueueState]:
+        if len(self.children) <= _SMALL_MAP:
+            start = ties.break_tie(range(_SMALL_MAP))
+            return self.children[start:] + self.children[:start]
+        left = list(self.children)
+        return [left.pop(ties.break_tie(range(len(left)))) for _ in self.children]
 
     def _insertion_sort(self, children: list[QueueState]) -> list[QueueState]:
         # Upstream swaps the queues but not their maxima, so a queue that has moved is measured by a sibling's.

@@ -92,7 +92,7 @@ def test_an_unrelated_pool_leaves_the_loss_of_another_about_the_same(policy: str
     alone = waiting(pool("a", 4), SMALL)
     # Each of the other pool's pods takes a whole node, so it loses nothing itself.
     beside = waiting(pool("a", 4) + pool("b", 24, size=4), [*SMALL, gang("b", 4)])
-    assert alone > 40 * 4000
+    assert alone > 40 * 4
     assert beside == pytest.approx(alone, rel=0.3)
 
 
@@ -105,11 +105,11 @@ def test_a_shape_as_large_as_the_cluster_does_not_end_the_draw() -> None:
 def test_a_seed_keeps_its_workloads_of_eight_shapes() -> None:
     rows = gangproof.rank(ROOT / "examples/eight-shapes", "first-fit", samples=5).rows
     assert [(row["gangs"], row["requested"]) for row in rows] == [
-        (9, 63000),
-        (14, 57000),
-        (18, 60000),
-        (18, 55000),
-        (14, 63000),
+        (9, 63),
+        (14, 57),
+        (18, 60),
+        (18, 55),
+        (14, 63),
     ]
 
 
