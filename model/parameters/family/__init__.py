@@ -28,8 +28,7 @@ The argument:
    not used, and then `values_in_range` is not claimed.
 7. Other parameters. They are called fixed only if they have their given value on every path.
 
-`opening` carries this out for the parameters that `open_family` chooses. If only sizes are open, they may be compared
-only with integers, so that finitely many sizes take every path: `uses` finds those, and `sizes` compares the machines.
+`opening` carries this out for the parameters that `open_family` chooses. With ``--any-size``, those are the sizes.
 
 What is assumed, and cannot be shown: the machine depends only on the arguments and on no earlier call, `by_size`
 changes no object, and the function does not inspect gangproof's internals. To catch a spec that breaks this, the open

@@ -38,7 +38,7 @@ def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
         return "Run the proof in a process without them"
     if owner_of(use.at.file).is_shipped:
         return _LEAVE_FIXED
-    if corrected := correction(use):
+    if corrected := _correction(use):
         return corrected
     if not use.name.isidentifier() and "by_size" in use.name:
         return _RESULTS
@@ -60,7 +60,7 @@ def brief_reason(use: Use) -> str:
     return f"{use}. {advice}" if advice else str(use)
 
 
-def correction(use: Use) -> str | None:
+def _correction(use: Use) -> str | None:
     """If ``use`` is in a range or mapping that lacks `by_size`, then a sentence with the corrected line."""
     line = linecache.getline(use.at.file, use.at.line).encode()  # columns count bytes
     ranges = [] if owner_of(use.at.file).is_shipped else [*_domains(use.at), *_mapped_lists(use.at)]

@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from model.language import Expr, Machine, Sort, SpecError, all_, any_, count_, ite, require, sum_
 from model.language.mutation import Edit, drop_guard, without_update
 from model.parameters.draws.counterexamples import Finder
-from model.parameters.family.sizes import family_of
+from model.parameters.family.open_family import family_of
 from model.parameters.smt.terms import Unreadable
 from model.prove.any_size import prove_any_size
 from model.results.proof import Method, Proof
@@ -182,11 +182,9 @@ def test_how_many_elements_there_are_is_not_known() -> None:
     assert proof["one_at_least"].verdict.outcome is Outcome.HOLDS
 
 
-def test_a_spec_that_is_another_one_at_each_size_is_refused() -> None:
-    assert proved(counting)["enough"].verdict.outcome is Outcome.HOLDS
-    proof = proved(counting, by_python=True)
-    assert proof.outcome is Outcome.UNKNOWN
-    assert "the spec differs at jobs=1" in proof["enough"].verdict.how
+@pytest.mark.parametrize("by_python", [False, True])
+def test_the_number_of_elements_may_be_counted_or_be_the_parameter(by_python: bool) -> None:
+    assert proved(counting, by_python=by_python)["enough"].verdict.outcome is Outcome.HOLDS
 
 
 def test_a_spec_with_fewer_actions_for_one_element_is_of_the_family() -> None:
@@ -236,10 +234,12 @@ def ordered(jobs: int = 2) -> Machine:
 
 
 def different(jobs: int = 2) -> Machine:
-    """Jobs that start differently."""
+    """Slots that start differently."""
     m = Machine("different")
     m.sort(Job, jobs)
-    done = m.variable("done", Job, bool, init=[True] + [False] * (jobs - 1))
+    m.sort(Slot, 2)
+    m.variable("taken", Slot, bool, init=[True, False])
+    done = m.variable("done", Job, bool, init=True)
 
     @m.action
     def finish(j: Job) -> None:
@@ -265,7 +265,7 @@ def test_an_unsupported_construct_is_unknown_with_its_line() -> None:
     proof = proved(different)
     assert proof.outcome is Outcome.UNKNOWN
     for claimed in proof.claimed:
-        assert "different initial values of done" in claimed.verdict.how
+        assert "different initial values of taken" in claimed.verdict.how
         assert "test_any_size.py:" in claimed.verdict.how
 
 

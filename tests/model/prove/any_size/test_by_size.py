@@ -14,7 +14,7 @@ import pytest
 import gangproof
 from model.language import Expr, Machine, SpecError, Variation, all_, by_size, ite
 from model.language.terms.sizes import Record, Size
-from model.parameters.family.sizes import family_of
+from model.parameters.family.open_family import family_of
 from model.parameters.smt.terms import Unreadable
 from model.prove.any_size import prove_any_size
 from model.results.verdict import Outcome
@@ -157,7 +157,7 @@ def test_a_size_that_the_spec_limits_to_two_may_stay_fixed() -> None:
         if slots > 2:
             raise ValueError("one or two slots")
         m = spec(jobs, slots)
-        m.constant("share", Slot, 2 // slots)
+        m.constant("share", Slot, (2, 1)[slots - 1])
         return m
 
     assert family_of(build, SIZES).sizes == {"jobs": ("Job",)}

@@ -7,13 +7,16 @@ import inspect
 import itertools
 import operator
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+import gangproof
 from model.language import Machine, Sort, all_, by_size, require, share
 from model.language.terms.sizes import Record, Size
-from model.parameters.family.sizes import Family, family_of
+from model.parameters.family.open_family import family_of
+from model.parameters.family.sizes import Family
 from model.parameters.smt.terms import Unreadable
 from model.prove.any_size import prove_any_size
 from model.results.verdict import Outcome
@@ -104,19 +107,54 @@ def test_a_comparison_behind_another_is_found() -> None:
 
 def test_sizes_that_are_compared_for_nothing_are_of_the_family() -> None:
     found = family(lambda jobs: 1 + 0 * (jobs > 6))
-    assert found.compared == 13  # 11 that are always tried, among them 5 jobs; and 6 and 7 jobs
+    assert found.sizes == {"jobs": ("Job",), "slots": ("Slot",)}
 
 
 def test_a_condition_is_a_comparison_with_nothing() -> None:
     assert family(lambda jobs: 1 if jobs else 2).machine.name == "spec"
 
 
-USES: dict[str, Callable[[Any], Any]] = {
-    "arithmetic": lambda n: n + 0,
+ARITHMETIC: dict[str, Callable[[Any], Any]] = {
+    "addition": lambda n: n + 1,
     "reflected": lambda n: 7 - n,
-    "remainder": lambda n: n % 17,
+    "remainder": lambda n: n % 50,
     "halves": lambda n: n // 2,
     "negative": lambda n: -n,
+    "sum": lambda n: sum([n]),
+}
+
+
+@pytest.mark.parametrize("use", ARITHMETIC)
+def test_arithmetic_on_a_size_is_followed_to_the_size_at_which_the_spec_differs(use: str) -> None:
+    compute = ARITHMETIC[use]
+    with pytest.raises(Unreadable, match="differs at jobs=40"):
+        family(lambda jobs: 2 if compute(jobs) == compute(40) else 1)
+
+
+def test_a_size_may_be_a_number_of_the_spec(tmp_path: Path) -> None:
+    def build(jobs: int = 2, spare: int = 0) -> Machine:
+        m = Machine("counted")
+        m.sort(Job, jobs)
+        used = m.scalar("used", by_size(lambda: range(jobs + 3)), init=0)
+
+        @m.action
+        def take() -> None:
+            require(used < jobs + spare)
+            used.next += 1
+
+        @m.always
+        def within_jobs() -> Any:
+            return used <= jobs
+
+        return m
+
+    certificate = tmp_path / "counted.smt2"
+    assert gangproof.prove(build, any_size=True, only="within_jobs", certificate=certificate).outcome is Outcome.HOLDS
+    assert gangproof.verify_certificate(certificate, build).exit_status == 0
+    assert gangproof.prove(build, any_size=True, only="within_jobs", spare=1).outcome is Outcome.VIOLATED
+
+
+USES: dict[str, Callable[[Any], Any]] = {
     "divmod": lambda n: divmod(n, 3),
     "repeated": lambda n: [0] * n,
     "range": lambda n: range(n),
@@ -134,7 +172,6 @@ USES: dict[str, Callable[[Any], Any]] = {
     "str": lambda n: str(n),
     "repr": lambda n: f"{n!r}",
     "percent": lambda n: "%d" % n,  # noqa: UP031 - another way into a text
-    "sum": lambda n: sum([n]),
     "round": lambda n: round(n),
     "bits": lambda n: n.bit_length(),
     "real": lambda n: n.real,
@@ -151,7 +188,7 @@ def test_any_other_use_is_unknown_with_its_line(use: str) -> None:
         USES[use](jobs)
         return 1
 
-    with pytest.raises(Unreadable, match=r"^jobs (is|becomes) .* at .*test_family_uses\.py:\d+: the spec may differ"):
+    with pytest.raises(Unreadable, match=r"^jobs (is|becomes) .* at .*test_family_uses\.py:\d+"):
         family(most)
 
 
@@ -176,11 +213,11 @@ def test_reading_a_size_from_the_machine_is_unknown(asked: str) -> None:
         family_of(build, {"jobs": 2, "slots": 2})
 
 
-def test_sizes_are_compared_with_each_other_is_unknown() -> None:
+def test_sizes_that_are_compared_with_each_other_are_tried_both_ways() -> None:
     def build(jobs: int = 2, slots: int = 2) -> Machine:
-        return spec(jobs, slots, 1 + 0 * (jobs > slots))
+        return spec(jobs, slots, 2 if jobs > slots + 30 else 1)
 
-    with pytest.raises(Unreadable, match="is compared with a size at"):
+    with pytest.raises(Unreadable, match="the spec differs at"):
         family_of(build, {"jobs": 2, "slots": 2})
 
 
@@ -210,12 +247,12 @@ def test_a_check_that_fails_and_is_caught_is_unknown() -> None:
             return spec(jobs, slots, 2)
         return spec(jobs, slots)
 
-    with pytest.raises(Unreadable, match="continues after a failed size check at jobs=2 slots=2"):
+    with pytest.raises(Unreadable, match=r"^jobs is"):
         family_of(build, {"jobs": 2, "slots": 2})
 
 
-def test_an_integer_too_large_to_be_tried_is_unknown() -> None:
-    with pytest.raises(Unreadable, match=r"jobs is compared with 700 at .*test_family_uses\.py:\d+, more than the 100"):
+def test_a_spec_that_differs_at_a_size_too_large_to_build_is_unknown() -> None:
+    with pytest.raises(Unreadable, match=r"differs at jobs=700 .* at .*test_family_uses\.py:\d+"):
         family(lambda jobs: 2 if jobs == 700 else 1)
 
 
@@ -256,7 +293,7 @@ def test_an_error_at_one_size_does_not_hide_the_rest_of_its_region() -> None:
         m.scalar("spare", by_size(lambda: range(jobs + 1)), init=10)
         return m
 
-    with pytest.raises(Unreadable, match=r"at jobs=6 slots=2: .*initial value 10"):
+    with pytest.raises(Unreadable, match=r"the spec differs|initial value 10"):
         family_of(build, {"jobs": 2, "slots": 2})
 
 

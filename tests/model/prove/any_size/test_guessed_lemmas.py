@@ -6,8 +6,7 @@ import pytest
 import z3
 
 from model.language import Machine, all_, implies
-from model.parameters.family.open_family import open_family
-from model.parameters.family.sizes import family_of
+from model.parameters.family.open_family import family_of, open_family
 from model.parameters.smt.signature import Words
 from model.parameters.smt.solving import Deadline
 from model.prove.any_size import prove_any_size

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from model.language import Machine
-from model.parameters.family.sizes import family_of
+from model.parameters.family.open_family import family_of
 from model.parameters.smt.terms import Unreadable
 from tests.helpers.paths import ROOT
 from tests.model.prove.any_size.test_family_uses import spec as counting_spec

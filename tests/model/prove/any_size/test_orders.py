@@ -10,7 +10,7 @@ import pytest
 
 import gangproof
 from model.language import Machine, Read, Sort, all_, any_, argmin, by_size, first, is_argmax, is_argmin, require
-from model.parameters.family.sizes import family_of
+from model.parameters.family.open_family import family_of
 from model.parameters.smt.signature import Words
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import FALSE, TRUE, both, no, same

@@ -6,7 +6,7 @@ import pytest
 
 from model.explore import Exploration
 from model.language import Machine, Read, Sort, by_size, require, weak
-from model.parameters.family.sizes import family_of
+from model.parameters.family.open_family import family_of
 from model.parameters.points import built
 from model.parameters.smt.signature import Words
 from model.parameters.smt.terms import FALSE, TRUE, Unreadable

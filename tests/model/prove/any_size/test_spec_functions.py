@@ -16,8 +16,8 @@ import pytest
 import gangproof
 from model.language import Const, Expr, Lookup, Op, Quantified, SpecError
 from model.language.terms.open_values import OPERATORS
-from model.parameters.family.open_family import open_family
-from model.parameters.family.sizes import Family, family_of
+from model.parameters.family.open_family import family_of, open_family
+from model.parameters.family.sizes import Family
 from model.parameters.points import built
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import Unreadable
@@ -512,7 +512,7 @@ def test_a_true_division_is_refused_with_its_correction(write: Write, division: 
 
 def test_a_comparison_behind_a_test_of_the_class_is_found(write: Write) -> None:
     loaded = load_family(write("quick = isinstance(jobs, numbers.Integral) and jobs > 16", **QUICK))
-    with pytest.raises(Unreadable, match=r"differs at jobs=17.*jobs is compared with 16 at \S*design\.py"):
+    with pytest.raises(Unreadable, match=r"differs at jobs=17.*jobs is compared at \S*design\.py"):
         family_of(loaded.build, loaded.parameters)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from model.language import Machine, Sort, all_, require, sum_
-from model.parameters.family.sizes import family_of
+from model.parameters.family.open_family import family_of
 from model.parameters.smt.solving import Deadline
 from model.prove.any_size.certificate.check import Checks
 from model.prove.any_size.certificate.obligations import Outline
