@@ -77,7 +77,7 @@ def command(
 
     With ranges, such as size=1..3, it counts the sets of values in which each property has healed, broken or got worse.
 
-    Exit status: 0 nothing got worse, 1 a new violation, a new way to fail or no refinement, 2 bad input, 3 unknown,
+    Exit status: 0 nothing got worse, 1 a new or worse violation or no refinement, 2 bad input, 3 unknown,
     4 a property became vacuous or disappeared, or a part of the change never runs.
     """
     from gangproof.designs.specs import check_properties

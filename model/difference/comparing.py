@@ -57,17 +57,18 @@ def difference(
 ) -> Difference:
     """Compare two machines. With a ``mapping``, check that ``new`` refines ``old``. Raises QueryError for a bad one.
 
-    ``max_states`` and ``max_memory`` apply to each machine, and ``time_limit`` to everything together. Earlier
-    comparisons have used ``time_spent`` of it.
+    ``max_states`` applies to each machine, and ``max_memory`` and ``time_limit`` to everything together. Earlier
+    comparisons have used ``time_spent`` of the time.
     """
     observed = observer(old.finish(), new.finish(), mapping)
     started = time.perf_counter() - time_spent
 
-    def explore(machine: Machine) -> Exploration:
+    def explore(machine: Machine, memory_held: int) -> Exploration:
         return Exploration(
             machine,
             max_states=max_states,
             max_memory=max_memory,
+            memory_held=memory_held,
             time_limit=time_limit,
             time_spent=time.perf_counter() - started,
             progress=progress,
@@ -85,8 +86,9 @@ def difference(
     # With other parameters, a property is expected to say something else.
     doubtful = redefined if is_same_scope(old, new) else set()
     _ = new.warnings  # of the machine itself, which its copy then shares
-    before = explore(old)
-    after = explore(with_old_statements(old, new, doubtful))
+    before = explore(old, memory_held=0)
+    held = 0 if max_memory is None else max_memory - before.budget.spare
+    after = explore(with_old_statements(old, new, doubtful), memory_held=held)
     comparison = _Comparison(before, after, observed, check, max_states)
     failures = comparison.failures(doubtful, _only_fairer(old, new, doubtful)) if mapping is None else {}
     generated = {each.name for each in old.properties if each.is_generated}
@@ -219,7 +221,8 @@ def _explained(explored: Exploration, failures: Mapping[str, Failures], base: Ma
     results = []
     for result in with_evidence(explored.program.machine, explored.audited.properties, base=base):
         if result.name in failures and (added := failures[result.name].added):
-            how = f"violated by a run of {in_steps(len(added.trace))}, which the old spec lacks"
+            why = "where the old spec can still succeed" if added.is_doomed else "which the old spec lacks"
+            how = f"violated by a run of {in_steps(len(added.trace))}, {why}"
             results.append(replace(result, how=how, trace=added.trace, note=None))
         else:
             results.append(result)

@@ -30,12 +30,24 @@ class FailingStates:
     failed: Mask
     lost: Mask
     stuck: Mask
+    terminal: Mask
     blames_a_step: bool
 
     @functools.cached_property
     def sound(self) -> Mask:
         """The states after which no run fails or gets stuck. To be safe only by stopping is no merit."""
         return ~reaching(self.side.graph, self.failed | self.stuck, self.side.budget)
+
+    @functools.cached_property
+    def doomed(self) -> tuple[Mask, Mask]:
+        """The states from which no run succeeds, for each of two meanings of success.
+
+        One is to become `sound`. The other is never to fail, which is all that a service may be able to do.
+        """
+        side, unfailed = self.side, ~self.failed
+        graph = ending_at(side.graph, self.failed)
+        good_ends = self.sound | (self.terminal & unfailed) | _endless(side, unfailed)
+        return ~reaching(graph, self.sound, side.budget), ~reaching(graph, good_ends, side.budget)
 
     @functools.cached_property
     def breaking_actions(self) -> frozenset[str]:
@@ -54,18 +66,19 @@ def failing_states(side: Side, name: str) -> FailingStates:
     stuck = (side.graph.degrees == 0) & ~terminal
     if (goal := dict(program.possible).get(name)) is not None:
         failed = ~reaching(side.graph, side.where(goal), side.budget)
-        return FailingStates(side, failed, failed, stuck, blames_a_step=False)
+        return FailingStates(side, failed, failed, stuck, terminal, blames_a_step=False)
     event = next(event for event in program.events if event.name == name and event.is_violation)
     if event.kind is EventKind.ALWAYS:
         failed = side.where(dict(program.state_events)[program.events.index(event)])
-        return FailingStates(side, failed, failed, stuck, blames_a_step=True)
+        return FailingStates(side, failed, failed, stuck, terminal, blames_a_step=True)
     if event.kind is EventKind.DEADLOCK:
         # A state with a faulty step has another property's fault.
         faults = [_condition(program, call, fault) for call in program.instances for fault in _faults(side)]
         failed = stuck & ~side.where(program.graph.either(faults))
-        return FailingStates(side, failed, ~_can_end_well(side, failed, terminal), stuck, blames_a_step=False)
+        return FailingStates(side, failed, ~_can_end_well(side, failed, terminal), stuck, terminal, blames_a_step=False)
     failed = mask_of(np.array([len(stuck)]), len(stuck) + 1)
-    return FailingStates(_with_failed_state(side, event), failed, failed, np.append(stuck, False), blames_a_step=True)
+    stuck, terminal = np.append(stuck, False), np.append(terminal, False)
+    return FailingStates(_with_failed_state(side, event), failed, failed, stuck, terminal, blames_a_step=True)
 
 
 def _faults(side: Side) -> list[Event]:
@@ -76,10 +89,14 @@ def _faults(side: Side) -> list[Event]:
 def _can_end_well(side: Side, failed: Mask, terminal: Mask) -> Mask:
     """A run ends well if it reaches its intended end or leaves all failures behind. A service runs for ever."""
     graph, budget = side.graph, side.budget
-    good = terminal | ~reaching(graph, failed, budget)
-    if not side.semantics.machine.terminals:
-        good |= graph.cyclic(np.ones(len(good), np.uint8), budget.part()).view(np.bool_)
-    return reaching(graph, good, budget)
+    return reaching(graph, terminal | ~reaching(graph, failed, budget) | _endless(side, ~failed), budget)
+
+
+def _endless(side: Side, inside: Mask) -> Mask:
+    """The states on loops ``inside``, if the spec is a service. In a spec with an intended end, a loop is no merit."""
+    if side.semantics.machine.terminals:
+        return np.zeros_like(inside)
+    return side.graph.cyclic(inside.view(np.uint8), side.budget.part()).view(np.bool_)
 
 
 def _condition(program: Program, instance: Instance, event: Event) -> Node:

@@ -23,7 +23,7 @@ from model.results.verdict import Outcome
 from model.semantics import State
 
 MAX_PAIRS: Final = 20_000_000
-"""The default limit of the search for a run, which takes up to 100 bytes for each pair of states."""
+"""The default limit of the search for a run, in pairs of states."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,6 +149,7 @@ def witness(leader: Side, side: Side, check: Check) -> Witness | None:
     arrivals = [np.zeros((2, len(starts)), np.int64)]  # for each pair, the pair and the instance that first led to it
     for steps in pairs.expanded():
         check(pairs.count)
+        leader.budget.part().take(pairs.memory)
         if EMPTY in steps.sets_after:
             refused = int(np.argmax(steps.sets_after == EMPTY))
             position = int(steps.positions[refused])

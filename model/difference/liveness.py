@@ -4,12 +4,13 @@ A failing run ends in a standstill or a fair loop, while the goal is still *owed
 end is a failing end of the follower too, however a run gets there. It is not enough that the follower has the loop's
 steps: if it also has a way out that fairness demands, the loop is no fault of the follower.
 
-There is a new fault in four cases, which all begin with calls that both specs take:
+There is a new fault in five cases, which all begin with calls that both specs take:
 
 1. The leader stands still, where the follower goes on and can reach the goal.
 2. The leader goes round a fair loop, through states in which the follower has no failing loop.
 3. The follower can no longer fail or get stuck, and the leader can fail.
 4. Only the leader is *trapped*, and it goes on with a call that the follower refuses. Its end may be an old one.
+5. Only the leader is trapped, and it has lost the way out. Each of its failing runs may be an old one.
 
 Any other end leaves the answer open. A harmless action that is added to an old loop makes new loops, for example. So
 does a refused call that traps the leader, because that call may only come earlier than in an old run.
@@ -19,7 +20,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Iterator
-from typing import Final
+from typing import Final, NamedTuple
 
 import numpy as np
 
@@ -31,7 +32,13 @@ from model.difference.together import Together
 from model.explore.graph import Graph
 from model.explore.liveness.liveness import FailingRuns
 from model.explore.traces.steps import Numbers
-from model.results.trace import Trace
+
+
+class _Lasso(NamedTuple):
+    """A path, and then the instances of a loop. Without any, the run stands still."""
+
+    stem: Path
+    loop: tuple[int, ...]
 
 
 def new_lasso(together: Together, runs: FailingRuns, theirs: FailingRuns) -> NewRun | None:
@@ -39,11 +46,15 @@ def new_lasso(together: Together, runs: FailingRuns, theirs: FailingRuns) -> New
 
     ``runs`` are those of the leader, and ``theirs`` those of the follower.
     """
-    search = _Search(together, runs, _Prospects(together.follower.side, theirs))
-    if (trace := next(search.new_faults(), None)) is not None:
-        return NewRun(trace, is_a_new_fault=True)
-    trace = next(search.doubts(), None)
-    return None if trace is None else NewRun(trace, is_a_new_fault=False)
+    follower = _Prospects(together.follower.side, theirs)
+    search = _Search(together, runs, follower)
+    if (lasso := next(search.new_faults(), None)) is not None:
+        is_shared = together.has_like_state(lasso.stem.end, follower.ends if lasso.loop else follower.stays)
+        return NewRun(together.trace(*lasso), is_a_new_fault=True, has_shared_end=is_shared)
+    if (doomed := search.doomed_run()) is not None:
+        return doomed
+    lasso = next(search.doubts(), None)
+    return None if lasso is None else NewRun(together.trace(*lasso), is_a_new_fault=False)
 
 
 class _Prospects:
@@ -77,12 +88,12 @@ class _Search:
         self._owed_in_step = self._owed(together.followed, self._starts & self._is_followed)
         self._unmet = ending_at(together.graph, ~self._within)
 
-    def new_faults(self) -> Iterator[Trace]:
-        """Yield a run for each of the four cases that has one."""
+    def new_faults(self) -> Iterator[_Lasso]:
+        """Yield a run for each of the first four cases that has one."""
         together, follower, graph, owed = self._together, self._follower, self._together.followed, self._owed_in_step
         may_fail = together.any_in(follower.stays | follower.hopeless)
         if (alone := together.unshared(owed & self._stays & ~may_fail, follower.stays)).any():
-            yield together.trace(self._stem(graph, alone), loop=())
+            yield _Lasso(self._stem(graph, alone), loop=())
         clear = together.all_in(~(follower.ends | follower.hopeless))
         loops = FairLoops(together, self._runs, owed & clear, avoided=together.refused)
         if loops.nodes.any():
@@ -91,10 +102,19 @@ class _Search:
             yield from self._failing_after(sound)
         yield from self._refused_in_a_trap(together.refusing)
 
-    def doubts(self) -> Iterator[Trace]:
+    def doomed_run(self) -> NewRun | None:
+        """Return a run for the fifth case, if there is one."""
+        together = self._together
+        trapped = together.alone_in(self._owed_in_step & self._trapped, self._follower.trapped)
+        if not trapped.any() or not (doomed := trapped & self._can_fail).any():
+            return None
+        stem = self._stem(together.followed, doomed)
+        return NewRun(together.trace(*self._to_an_end(stem)), is_a_new_fault=True, doomed_after=len(stem.edges))
+
+    def doubts(self) -> Iterator[_Lasso]:
         """Yield the runs that leave the answer open."""
-        if (trace := self._other_end()) is not None:
-            yield trace
+        if (lasso := self._other_end()) is not None:
+            yield lasso
         yield from self._refused_in_a_trap(self._together.graph.targets[self._together.refused].astype(np.int64))
 
     @functools.cached_property
@@ -110,7 +130,7 @@ class _Search:
         trapped: Mask = _Prospects(self._together.leader, self._runs).trapped
         return trapped[self._together.states]
 
-    def _failing_after(self, sound: Mask) -> Iterator[Trace]:
+    def _failing_after(self, sound: Mask) -> Iterator[_Lasso]:
         """The goal is owed already when the follower becomes sound, or it becomes owed later."""
         together, starts = self._together, self._starts & self._can_fail
         if (late := sound & self._owed_in_step & self._can_fail).any():
@@ -119,7 +139,7 @@ class _Search:
             path = shortest_path(together.followed, together.starts, early)
             yield self._to_an_end(path.continued(together.graph, starts))
 
-    def _refused_in_a_trap(self, nodes: Numbers) -> Iterator[Trace]:
+    def _refused_in_a_trap(self, nodes: Numbers) -> Iterator[_Lasso]:
         """Yield a run with a refused call whose node is trapped. ``nodes`` has one for each such call."""
         together, follower = self._together, self._follower
         has_hope = self._owed_in_step & ~together.any_in(follower.trapped | follower.ends)
@@ -130,16 +150,16 @@ class _Search:
             path = self._stem(together.followed, mask_of(sources, together.count))
             yield self._to_an_end(path.with_edge(together.graph, int(edges[np.searchsorted(sources, path.end)])))
 
-    def _to_an_end(self, path: Path) -> Trace:
+    def _to_an_end(self, path: Path) -> _Lasso:
         path = path.continued(self._unmet, self._stays | self._loops.nodes)
-        return self._together.trace(path, loop=() if self._stays[path.end] else self._loops.shortest_from(path.end))
+        return _Lasso(path, loop=() if self._stays[path.end] else self._loops.shortest_from(path.end))
 
-    def _other_end(self) -> Trace | None:
+    def _other_end(self) -> _Lasso | None:
         """Return a run whose end is not known to be a failing end of the follower."""
         together, follower = self._together, self._follower
         owed = self._owed(together.graph, self._starts) & ~together.all_in(follower.hopeless)
         if (alone := together.unshared(owed & self._stays & ~together.all_in(follower.stays), follower.stays)).any():
-            return together.trace(self._stem(together.graph, alone), loop=())
+            return _Lasso(self._stem(together.graph, alone), loop=())
         loops = FairLoops(together, self._runs, owed)
         if not loops.nodes.any():
             return None
@@ -159,7 +179,7 @@ class _Search:
         lacks_event: Mask = (runs.without[together.states] != 0) & ~together.all_in(theirs.without != 0)
         return mask_of(together.graph.targets[edges], together.count) | (loops.nodes & lacks_event)
 
-    def _unfair_for_follower(self, loops: FairLoops, steps: FollowerSteps) -> Trace | None:
+    def _unfair_for_follower(self, loops: FairLoops, steps: FollowerSteps) -> _Lasso | None:
         """Return a run whose loop never meets a demand of the follower, although that is enabled there."""
         for demand in self._follower.runs.asked:
             if not (enabled := steps.enabling(demand.instances)).any():
@@ -179,6 +199,6 @@ class _Search:
         starts = self._starts & reaching(unmet, ends, self._together.budget)
         return shortest_path(graph, self._together.starts, starts).continued(unmet, ends)
 
-    def _lasso(self, graph: Graph, loops: FairLoops, ends: Mask) -> Trace:
+    def _lasso(self, graph: Graph, loops: FairLoops, ends: Mask) -> _Lasso:
         stem = self._stem(graph, ends)
-        return self._together.trace(stem, loop=loops.shortest_from(stem.end))
+        return _Lasso(stem, loop=loops.shortest_from(stem.end))

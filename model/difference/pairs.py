@@ -25,6 +25,12 @@ EMPTY: Final = -1
 
 _BYTES_TO_EXPAND: Final = 500
 """Roughly the arrays for the steps from one state."""
+_BYTES_PER_PAIR: Final = 48
+"""Its state, its set and the way in which it was reached, and a copy of those."""
+_BYTES_PER_ENTRY: Final = 160
+"""An entry of a Python dictionary with its two integers, while the table doubles."""
+_BYTES_PER_MEMBER: Final = 40
+"""A Python integer in a tuple."""
 
 
 class Follower:
@@ -34,6 +40,8 @@ class Follower:
         self.side: Final = side
         self._members: Final[list[tuple[int, ...]]] = [()]
         self._sets: Final[dict[tuple[int, ...], int]] = {}
+        self.memory = 0
+        """The bytes that its sets of several states take."""
 
     def start(self, classes: NDArray[np.int32]) -> Numbers:
         """Return the set for each initial state of the leader."""
@@ -93,6 +101,7 @@ class Follower:
         if members not in self._sets:
             self._sets[members] = ~len(self._members)
             self._members.append(members)
+            self.memory += _BYTES_PER_ENTRY + len(members) * _BYTES_PER_MEMBER
         return self._sets[members]
 
 
@@ -162,6 +171,11 @@ class Pairs:
         self._first_set: Final = np.zeros(len(leader.classes), np.int32)
         self._first_number: Final = np.full(len(leader.classes), -1, np.int32)
         self._others: Final[dict[int, int]] = {}
+
+    @property
+    def memory(self) -> int:
+        """Roughly the bytes that the pairs take."""
+        return self.count * _BYTES_PER_PAIR + len(self._others) * _BYTES_PER_ENTRY + self._follower.memory
 
     def add(self, states: Numbers, sets: Numbers) -> Numbers:
         """Return the number of each pair."""

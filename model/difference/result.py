@@ -71,6 +71,10 @@ class FailingRun:
 
     trace: Trace
     parting: Parting
+    has_shared_end: bool = False
+    """Whether the other spec can reach the state in which it fails, and fails there too."""
+    is_doomed: bool = False
+    """Whether the difference is that only the other spec can still succeed. That one may have this run too."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,6 +132,16 @@ class PropertyChange:
     def trend(self) -> Trend | None:
         """The trend of the ``failures``."""
         return None if self.failures is None else self.failures.trend
+
+    @property
+    def loses_success(self) -> bool:
+        """Whether it is worse because, after the same calls, only the old spec can still succeed."""
+        return self.failures is not None and self.failures.added is not None and self.failures.added.is_doomed
+
+    @property
+    def gains_success(self) -> bool:
+        """Whether its gain is that, after the same calls, only the new spec can still succeed."""
+        return self.failures is not None and self.failures.removed is not None and self.failures.removed.is_doomed
 
     @property
     def change(self) -> Change:
@@ -361,12 +375,12 @@ class Difference:
 
     @property
     def worse(self) -> tuple[str, ...]:
-        """Those of them that fail in a new way."""
+        """Those of them that fail in a new way, or can no longer succeed where they could."""
         return tuple(change.name for change in self.properties if change.trend is Trend.WORSE)
 
     @property
     def better(self) -> tuple[str, ...]:
-        """Those of them that fail in fewer runs, and in no new one."""
+        """Those of them that are no worse, and that the revert would make worse."""
         return tuple(change.name for change in self.properties if change.trend is Trend.BETTER)
 
     @property

@@ -27,6 +27,8 @@ SILENT: Final = 0
 """The label of a step that the other spec need not take."""
 FOREIGN, FAILED, _FIRST_CLASS = range(3)
 """The class of the new states with a value that the old spec cannot hold, and of the state after a failing step."""
+_BYTES_TO_NUMBER: Final = 32
+"""For each state, beside its words: a hash, its place in the sorted order, a sorted copy and its class."""
 _LABEL_BITS, _CLASS_BITS = 22, 27
 _MULTIPLIER: Final = np.uint64(0x9E3779B97F4A7C15)  # of Fibonacci hashing
 
@@ -81,9 +83,11 @@ def sides_of(old: Exploration, new: Exploration, observed: Observer, check: Chec
     if (old.search.count + new.search.count) >> _CLASS_BITS:
         raise OutOfBudget("there are too many states")
     labels: dict[object, int] = {}
+    budget = new.budget.part()  # what both searches have left
+    budget.part().take((old.search.count + new.search.count) * (8 * old.program.layout.words + _BYTES_TO_NUMBER))
 
     def side(name: str, explored: Exploration, classes: NDArray[np.int32]) -> Side:
-        semantics, budget = Semantics(explored.program.machine), explored.budget.part()
+        semantics = Semantics(explored.program.machine)
         actions = () if observed.is_refinement else semantics.machine.actions
         calls = labels_of(semantics, {action.name: range(len(action.parameters)) for action in actions}, labels)
         return Side(name, explored, semantics, Steps(explored.search), budget, _graph(explored, budget), calls, classes)

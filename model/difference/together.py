@@ -20,6 +20,9 @@ from model.explore.traces.steps import Numbers
 from model.language import Action
 from model.results.trace import Trace
 
+_BYTES_PER_EDGE: Final = 40
+"""Its target and instance, and the arrays that a search of the graph makes for it."""
+
 
 def labelled_by_calls(old: Side, new: Side) -> tuple[Side, Side]:
     """Return both sides with labels that cover the arguments and choices that an action has in both."""
@@ -43,7 +46,8 @@ class Together:
     """Node i of ``graph`` is the pair of the leader's state ``states[i]`` and the follower's set ``sets[i]``.
 
     The follower refuses the edges ``refused``, which leave the nodes ``refusing``. Specs whose states drift apart can
-    have very many pairs. Beyond ``max_pairs``, the last nodes get no edges, and the graph is not ``complete``.
+    have very many pairs. Beyond ``max_pairs`` or the budget of memory, the last nodes get no edges. The graph is then
+    not ``complete``, and ``limit`` says why.
     """
 
     def __init__(self, leader: Side, side: Side, max_pairs: int, check: Check) -> None:
@@ -54,6 +58,7 @@ class Together:
         pairs = Pairs(leader, self.follower)
         self.starts: Final = pairs.add(leader.starts, self.follower.start(leader.classes[leader.starts]))
         degrees, targets, instances, is_refused = [], [], [], []
+        edge_count, limit = 0, ""
         for steps in pairs.expanded():
             check(0)
             is_refused.append(steps.sets_after == EMPTY)
@@ -61,11 +66,17 @@ class Together:
             targets.append(pairs.add(steps.targets, sets).astype(np.int32))
             instances.append(steps.instances.astype(np.uint32))
             degrees.append(np.bincount(steps.positions, minlength=len(steps.sets)))
+            edge_count += len(steps.targets)
             if pairs.count > max_pairs:
+                limit = f"there are more than {max_pairs:,} pairs of states"
+            elif not self.budget.has(pairs.memory + edge_count * _BYTES_PER_EDGE):
+                limit = f"memory ran out after {pairs.count:,} pairs of states"
+            if limit:
                 break
         self.count: Final = pairs.count
         unexpanded = np.zeros(self.count - sum(map(len, degrees)), np.int64)
         self.complete: Final = not len(unexpanded)
+        self.limit: Final = "" if self.complete else limit
         self.states: Final[Numbers] = np.concatenate([states for states, _ in pairs.added])
         self.sets: Final[Numbers] = np.concatenate([sets for _, sets in pairs.added])
         all_degrees = np.concatenate([*degrees, unexpanded])
@@ -102,6 +113,14 @@ class Together:
             is_alike = self.follower.side.classes[members] == self.leader.classes[self.states[chunk[owners]]]
             found[chunk[owners[is_alike & states[members]]]] = False
         return found
+
+    def alone_in(self, nodes: Mask, states: Mask) -> Mask:
+        """Return the ``nodes`` at which the follower is in none of these ``states``, nor about to enter a like one."""
+        return self.unshared(nodes & ~self.any_in(states), states)
+
+    def has_like_state(self, node: int, states: Mask) -> bool:
+        """Return whether one of these ``states`` of the follower looks like the leader's state at ``node``."""
+        return bool((self.follower.side.classes[states] == self.leader.classes[self.states[node]]).any())
 
     def trace(self, path: Path, loop: tuple[int, ...] | None = None) -> Trace:
         """Return the leader's run along ``path``. With the instances of a ``loop``, it is a lasso."""

@@ -101,6 +101,7 @@ class Exploration:
     - ``max_states``, ``max_memory``, ``time_limit``: budgets, in states, bytes and seconds. The default for memory is a
       share of what is free.
     - ``time_spent``: the part of ``time_limit`` that earlier searches have used.
+    - ``memory_held``: the part of ``max_memory`` that they still hold.
     - ``stop_at_first``: stop at the first violation, and leave the other properties UNKNOWN.
     - ``symmetry``: enable symmetry reduction. Counts are then up to symmetry, and liveness properties are UNKNOWN.
     - ``progress``: called about ten times a second, and at the end.
@@ -132,6 +133,7 @@ class Exploration:
         any_traces: bool = False,
         lowering: Callable[[Machine], Program] = lower,
         time_spent: float = 0.0,
+        memory_held: int = 0,
         compiling: Callable[[PackedProgram], Native] = Native,
         recovering: type[Recovery] = Recovery,
     ) -> None:
@@ -144,7 +146,7 @@ class Exploration:
         self.program: PackedProgram = pack(machine, symmetry=symmetry, lowering=lowering)
         native = compiling(self.program)
         compiled = time.perf_counter()
-        limits = Limits(max_memory, max_states, time_limit, stop_at_first, spent=time_spent)
+        limits = Limits(max_memory, max_states, time_limit, stop_at_first, spent=time_spent, held=memory_held)
         disk = None if spill is None else Spill(spill, native.shards)
         edges = bool(self.program.possible or self.program.live)
         self.search = Search(

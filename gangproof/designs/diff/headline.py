@@ -92,8 +92,10 @@ def _faults(found: Difference) -> Iterator[str]:
 
 
 def _new_failures(found: Difference) -> Iterator[str]:
-    if found.worse:
-        yield f"{_with_verb(found, found.worse, 'fail')} in a new way"
+    if failing := [name for name in found.worse if not found[name].loses_success]:
+        yield f"{_with_verb(found, failing, 'fail')} in a new way"
+    if doomed := [name for name in found.worse if found[name].loses_success]:
+        yield f"{_with_verb(found, doomed, 'fail')} for certain where the old spec can succeed"
     yield from perhaps_worse(found)
 
 
@@ -114,16 +116,21 @@ def unhealed(found: Difference) -> list[str]:
     restated = [change.name for change in found.properties if change.holds_only_as_restated]
     same = [name for name in found.still_violated if name not in restated and found[name].trend in (Trend.SAME, None)]
     clauses = _listed({"still violated": sorted(same, key=found.is_secondary), "holds only as restated": restated})
-    if not found.better:
-        return clauses
-    return [f"{_with_verb(found, found.better, 'still fail')}, but in fewer runs, and in no new way", *clauses]
+    if hopeful := [name for name in found.better if found[name].gains_success]:
+        clauses.insert(0, f"{_with_verb(found, hopeful, 'still fail')}, but no longer for certain, and in no new way")
+    if rarer := [name for name in found.better if name not in hopeful]:
+        clauses.insert(0, f"{_with_verb(found, rarer, 'still fail')}, but in fewer runs, and in no new way")
+    return clauses
 
 
 def _gains(found: Difference) -> Iterator[str]:
     hollow = [name for name in found.healed if found[name].has_lost_a_trigger]
     partly = [c.name for c in found.properties if c.failures and c.failures.removed and c.name not in found.better]
     wholly = [name for name in found.healed if name not in hollow]
-    yield from _listed({"healed": wholly, f"healed {HOLLOW}": hollow, "healed in some runs": partly})
+    hopeful = [name for name in partly if found[name].gains_success]
+    rarer = [name for name in partly if name not in hopeful]
+    yield from _listed({"healed": wholly, f"healed {HOLLOW}": hollow, "healed in some runs": rarer})
+    yield from _listed({"can succeed where it could not": hopeful})
     yield from _listed({"healed in some sets": _healed_in_some_sets(found)})
 
 

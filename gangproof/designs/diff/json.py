@@ -28,7 +28,8 @@ class ChangeJson(TypedDict):
 
     If the new spec was checked against both statements of a redefined property, old_statement and new_statement are
     its verdicts on them. If both specs violate it, trend compares their failing runs. trace is then a run that is new,
-    if there is one, and no_longer_fails is a run of the old spec.
+    if there is one, and no_longer_fails is a run of the old spec. With loses_success, it is worse because only the old
+    spec can still succeed after the first calls of trace. With old_end, the old spec can fail in the same last state.
     """
 
     name: str
@@ -44,6 +45,8 @@ class ChangeJson(TypedDict):
     trace: list[StepJson]
     evidence: EvidenceJson | None
     no_longer_fails: list[StepJson]
+    loses_success: bool
+    old_end: bool
 
 
 class EditJson(TypedDict):
@@ -106,7 +109,7 @@ class ScopeDifferenceJson(DifferenceJson):
 class PropertyCountsJson(TypedDict):
     """Numbers of sets. A property has healed where only the old spec violates it, and still counts those where both do.
 
-    Of those still violated, worse fail in a new way, and perhaps_worse were not proved to be no worse. Of the healed,
+    Of those still violated, worse are proved worse, and perhaps_worse were not proved to be no worse. Of the healed,
     hollow are those in which it is no longer tested. In only_as_restated, the new spec violates just the old statement.
     added and removed count the violations of a property that only one spec has.
     rejected and admitted count those in the sets that only the old or only the new spec accepts.
@@ -237,6 +240,7 @@ def _side(name: str, verdict: Verdict) -> SideJson:
 
 def _change(each: PropertyChange) -> ChangeJson:
     trace = each.new.trace if each.new is not None and each.new.outcome.value == "violated" else None
+    added = each.failures.added if each.failures else None
     return {
         "name": each.name,
         "change": each.change.value,
@@ -251,6 +255,8 @@ def _change(each: PropertyChange) -> ChangeJson:
         "trace": [] if trace is None else trace.to_json(),
         "evidence": None if trace is None or trace.evidence is None else trace.evidence.to_json(),
         "no_longer_fails": [] if each.healed_run is None else each.healed_run.to_json(),
+        "loses_success": each.loses_success,
+        "old_end": added is not None and added.has_shared_end,
     }
 
 

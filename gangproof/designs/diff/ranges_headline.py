@@ -60,6 +60,8 @@ def lead_in(found: DifferenceInRanges, name: str) -> str:
         return f"{name} is violated {place}, which only the old spec rejects"
     if part[name].holds_only_as_restated:
         return f"The old statement of {name} is violated {place}"
+    if change.loses_success:
+        return f"{name} fails for certain where the old spec can succeed, {place}"
     if change.trend is Trend.WORSE:
         return f"{name} fails in a new way {place}"
     if change.failures and change.failures.added:
@@ -96,7 +98,7 @@ def _losses(found: DifferenceInRanges) -> Iterator[str]:
     if added := [name for name in names if name in found.added]:
         yield f"violates the new {listed_briefly(added)}"
     if worse := [name for name in names if name in found.worse]:
-        yield f"makes {listed_briefly(worse)} fail in a new way"
+        yield f"makes {listed_briefly(worse)} worse"
 
 
 def _healed(found: DifferenceInRanges) -> list[str]:

@@ -35,6 +35,8 @@ def failing_run(part: Difference, name: str, *, is_in_headline: bool = False) ->
         yield f"Note on this trace: {verdict.note}."
     if change.failures is not None and (added := change.failures.added) is not None:
         yield _parting_lines(added.parting, with_facts=not _has_facts(added.trace, added.parting))
+        if added.has_shared_end:
+            yield "The old spec can reach the same failing state, so only the way there is new."
 
 
 def healed_run(part: Difference, name: str, place: str = "") -> Iterator[Block]:
@@ -42,7 +44,8 @@ def healed_run(part: Difference, name: str, place: str = "") -> Iterator[Block]:
     change = part[name]
     if change.old is None or (trace := change.healed_run) is None:
         return
-    lead = " ".join(filter(None, (f"This run of the old spec violates {name}", place))) + ", and no longer does so."
+    lead = " ".join(filter(None, (f"This run of the old spec violates {name}", place)))
+    lead += "." if change.gains_success else ", and no longer does so."
     yield Lines([lead, *claim_sentences(replace(change.old, trace=trace), is_in_headline=True)])
     yield _drawn(part, trace, "old", f"A run of the old spec that violates {name}")
     if (found := _healing(part, name, trace)) is not None:
@@ -54,6 +57,9 @@ def healed_briefly(part: Difference, name: str, place: str = "") -> Block:
     if (trace := part[name].healed_run) is None:
         return ""
     found = _healing(part, name, trace)
+    if part[name].gains_success:
+        lead = " ".join(filter(None, (f"{name} no longer fails for certain", place))) + "."
+        return Lines([lead])
     lead = " ".join(filter(None, (f"{name} no longer fails", place, _calls(trace)))) + "."
     return Lines([lead] if found is None else [lead, _parting_lines(found, with_facts=False)])
 

@@ -3,7 +3,7 @@
 The proof follows each failing run of the leader in the follower, and shows that it fails there too. It asks for more
 than a plain diff does: the follower must take the very same steps, to states that look the same. So a set at which it
 fails is only *in doubt*, and needs a plain diff. That is rare for a change that strengthens a guard, or that has no
-effect in the set.
+effect in the set. A set is also in doubt if, after the same steps, only the follower may still succeed.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 from typing import Final
 
+from model.difference.over_ranges.prospects import Prospects, loop_prospects, safety_prospects
 from model.difference.over_ranges.runs import Observed, RunSearch, Watch
 from model.language import PropertyKind
 from model.lowering.lower import EventKind, LiveClaim
@@ -39,7 +40,8 @@ def _watches(leader: Observed, follower: Observed, name: str) -> Iterator[Watch 
         return
     failed, also_failed = _failed_states(leader, name), _failed_states(follower, name)
     if failed is not None and also_failed is not None:
-        yield _FailingStates(leader, failed, also_failed)
+        hopes = Prospects(safety_prospects(leader, failed), safety_prospects(follower, also_failed), leader.graph)
+        yield _FailingStates(leader, failed, also_failed, hopes)
         return
     event, their_event = _event(leader, name, EventKind.STEP), _event(follower, name, EventKind.STEP)
     yield None if event is None or their_event is None else _FailingSteps(leader, event, follower, their_event)
@@ -63,7 +65,8 @@ class _FailingStates:
 
     sees_idle_steps = False
 
-    def __init__(self, leader: Observed, failed: States, also_failed: States) -> None:
+    def __init__(self, leader: Observed, failed: States, also_failed: States, prospects: Prospects) -> None:
+        self._prospects: Final = prospects
         self._circuit: Final = leader.graph.diagrams.circuit
         self._failed: Final = failed
         self._also_failed: Final = also_failed
@@ -74,7 +77,8 @@ class _FailingStates:
         return can_fail & ~self._circuit.every(self._failing(followers)) if followers else can_fail
 
     def is_new(self, state: int, followers: frozenset[int]) -> Sets:
-        return self._failed.get(state, self._circuit.false) & ~self._circuit.some(self._failing(followers))
+        fails_alone = self._failed.get(state, self._circuit.false) & ~self._circuit.some(self._failing(followers))
+        return fails_alone | self._prospects.lost(state, followers)
 
     def _failing(self, followers: frozenset[int]) -> Iterator[Sets]:
         return (self._also_failed.get(state, self._circuit.false) for state in followers)
@@ -92,13 +96,15 @@ class _FailingSteps:
         self._follower: Final = follower
         self._their_event: Final = their_event
         self._can_fail: Final = leader.graph.before(leader.graph.with_event(event), leader.graph.reached)
+        own, theirs = safety_prospects(leader, {}, event), safety_prospects(follower, {}, their_event)
+        self._prospects: Final = Prospects(own, theirs, leader.graph)
 
     def matters(self, state: int, followers: frozenset[int]) -> Sets:
         return self._can_fail.get(state, self._circuit.false)
 
     def is_new(self, state: int, followers: frozenset[int]) -> Sets:
         theirs = [step for other in followers for step in _steps_with(self._follower, self._their_event, other)]
-        return self._circuit.some(
+        return self._prospects.lost(state, followers) | self._circuit.some(
             sets & ~self._circuit.some(also for other, also in theirs if other == label)
             for label, sets in _steps_with(self._leader, self._event, state)
         )
@@ -130,12 +136,16 @@ class _FailingLoops:
         theirs = Fairness(follower.graph, follower.machine).needs(their_claim)
         self._needs: Final = [(own.get(_demand(follower, need)), need) for need in theirs]
         """Each need of the follower, after that of the leader which is about the same calls."""
+        self._prospects: Final = Prospects(
+            loop_prospects(leader, claim), loop_prospects(follower, their_claim), leader.graph
+        )
 
     def matters(self, state: int, followers: frozenset[int]) -> Sets:
         return self._on_the_way.get(state, self._circuit.false) | self._runs.doomed.get(state, self._circuit.false)
 
     def is_new(self, state: int, followers: frozenset[int]) -> Sets:
-        return self._circuit.some(sets for other in followers for sets in self._differences(state, other))
+        lost = self._runs.doomed.get(state, self._circuit.false) & self._prospects.lost(state, followers)
+        return lost | self._circuit.some(sets for other in followers for sets in self._differences(state, other))
 
     def _differences(self, state: int, other: int) -> Iterator[Sets]:
         runs, claim, none = self._runs, self._their_claim, self._circuit.false

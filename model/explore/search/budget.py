@@ -42,6 +42,11 @@ class Budget:
         """Make the allocations of a `part` permanent."""
         self._spare = part._spare
 
+    @property
+    def spare(self) -> int:
+        """The bytes that are left."""
+        return self._spare
+
     def has(self, size: int) -> bool:
         """Whether ``size`` bytes are left."""
         return size <= self._spare

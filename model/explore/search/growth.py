@@ -38,10 +38,13 @@ class Growth:
         most_states: int | None,
         spill: Spill | None = None,
         threads: int = 1,
+        held: int = 0,
     ) -> None:
         self._shards: Final = shards
         self._kernels: Final = kernels
         self._memory_limit: Final = memory_limit
+        self._held: Final = held
+        """The part of the limit that other searches hold."""
         self._max_states: Final = most_states
         self._spill: Final = spill
         self._threads: Final = threads
@@ -80,7 +83,7 @@ class Growth:
     def limit(self) -> int:
         """The memory budget in bytes."""
         if self._memory_limit is not None:
-            return self._memory_limit
+            return max(0, self._memory_limit - self._held)
         now = time.perf_counter()
         if now - self._refreshed > _REFRESH_SECONDS:
             # The system call is slow, so its result is cached.

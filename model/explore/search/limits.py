@@ -27,7 +27,8 @@ class Progress:
 class Limits:
     """The budgets of a search. None means no limit, except that ``memory`` (bytes) defaults to a share of free memory.
 
-    ``until`` stops the search at the first event of that kind. Earlier searches have ``spent`` part of ``seconds``.
+    ``until`` stops the search at the first event of that kind. Earlier searches have ``spent`` part of ``seconds``,
+    and part of ``memory`` is ``held`` by them.
     """
 
     memory: int | None = None
@@ -36,6 +37,7 @@ class Limits:
     stop_at_first: bool = False
     until: EventKind | None = None
     spent: float = 0.0
+    held: int = 0
 
 
 def out_of_time(seconds: float) -> str:

@@ -134,7 +134,9 @@ class Search:
         self.children: Final = Rows(native.shards)
         self._lost: int | None = None
         self._started = self._reported = 0.0
-        self.growth: Final = Growth(self.shards, native.kernels, limits.memory, limits.states, spill, self._threads)
+        self.growth: Final = Growth(
+            self.shards, native.kernels, limits.memory, limits.states, spill, self._threads, limits.held
+        )
         self._edges = Recording(program, self.shards, self.growth, wanted=edges)
         for shard in self.shards:
             shard.block.words[c.MOVES_ONLY] = 1

@@ -50,7 +50,7 @@ class StateGraph:
         self._events: Final[defaultdict[int, States]] = defaultdict(dict)
         """For the number of each violation, the states in which or from which it occurs, if they are reached."""
         self.initial: Final = self._initial_states()
-        self.reached: Final = self._closure(self.initial, self._expanded)
+        self.reached: Final = self.closure(self.initial, self._expanded)
 
     def occurring(self, event: int) -> Sets:
         """The sets at which the violation with this number occurs."""
@@ -71,7 +71,7 @@ class StateGraph:
 
     def before(self, targets: States, inside: States) -> States:
         """``targets``, and the states from which a path ``inside`` leads to one."""
-        return self._closure(targets, self._predecessors.__getitem__, inside)
+        return self.closure(targets, self._predecessors.__getitem__, inside)
 
     def steps(self, state: int) -> list[Edge]:
         """The valid steps from a reached state, also those that change nothing."""
@@ -116,10 +116,10 @@ class StateGraph:
                 found[after] = found[after] | both if after in found else both
         return found
 
-    def _closure(
+    def closure(
         self, start: States, edges_of: Callable[[int], Sequence[Edge]], inside: Mapping[int, Sets] | None = None
     ) -> States:
-        """A state is visited again whenever further sets reach it."""
+        """``start``, and the states that its edges lead to. One is visited again whenever further sets reach it."""
         none, found = self.none, dict(start)
         queue, waiting = deque(found), set(found)
         while queue:
