@@ -8,6 +8,7 @@ error.
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import gc
 import importlib
@@ -18,6 +19,7 @@ import signal
 import sys
 import traceback
 from collections.abc import Iterable
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import click
@@ -25,6 +27,7 @@ import click
 from gangproof.commands.messages import print_message
 from gangproof.runtime.errors import UsageError, UserError, explain_platform
 from gangproof.runtime.progress import on_terminal
+from gangproof.runtime.streams import descriptor_of, printable, redirected
 from gangproof.runtime.user_files import isolating
 from gangproof.runtime.version import __version__
 from reference.parsing.pipes import pipes_read_once
@@ -121,6 +124,12 @@ class _Formatter(click.HelpFormatter):
 
 class _Context(click.Context):
     formatter_class = _Formatter
+
+    def invoke(self, callback: Any, /, *arguments: Any, **options: Any) -> Any:
+        """An output file that is standard output, as in ``--junit /dev/stdout``, has it alone."""
+        is_taken = any(isinstance(value, Path) and descriptor_of(value) == 1 for value in options.values())
+        with redirected("stdout", sys.stderr) if is_taken else contextlib.nullcontext():
+            return super().invoke(callback, *arguments, **options)
 
 
 class _Lazy(click.Group):
@@ -251,7 +260,7 @@ def run(arguments: list[str] | None = None) -> int:
             sys.excepthook(type(error), error, error.__traceback__)
         else:
             click.echo(
-                f"internal error: {type(error).__name__}: {error}\n"
+                f"internal error: {type(error).__name__}: {printable(str(error))}\n"
                 "This is a bug in gangproof. Set GANGPROOF_DEBUG=1 for a traceback.",
                 err=True,
             )

@@ -8,6 +8,7 @@ from typing import Any
 import click
 
 import gangproof
+from gangproof.commands.messages import echo
 from gangproof.commands.options import (
     Count,
     Seconds,
@@ -165,5 +166,5 @@ def _search_worst_case(
     print_result(result, as_json)
     if not as_json:
         how = f", with --objective amount --resource {result.resource}," if result.resource else ""
-        click.echo(f"\nWrote {file}. Compare the policy on it{how} to see the decisions that lose.")
+        echo(f"\nWrote {file}. Compare the policy on it{how} to see the decisions that lose.")
     return result.exit_status

@@ -8,6 +8,7 @@ from typing import Any
 import click
 
 import gangproof
+from gangproof.commands.messages import echo
 from gangproof.commands.terminal import warn
 from gangproof.designs.export import FORMATS
 from gangproof.output.text import to_text
@@ -57,10 +58,10 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
     result = gangproof.export(instance, to, **options)
     warn(result.warnings)
     if result.files:
-        click.echo(f"Wrote {' and '.join(map(str, result.files))}.")
+        echo(f"Wrote {' and '.join(map(str, result.files))}.")
     else:
-        click.echo(str(result), nl=False)
+        echo(str(result), nl=False)
     for note in result.notes:
-        click.echo(note, err=True)
-    click.echo(to_text([spec_line(instance.machine.name, subject_of(instance.machine))]), err=True)
+        echo(note, err=True)
+    echo(to_text([spec_line(instance.machine.name, subject_of(instance.machine))]), err=True)
     return 0

@@ -1,4 +1,4 @@
-"""Errors and warnings on stderr."""
+"""Prints errors, warnings and other text that may have a user's words in it."""
 
 from __future__ import annotations
 
@@ -9,10 +9,17 @@ import click
 
 from gangproof.output.text import WIDTH, paragraph
 from gangproof.runtime.progress import without_bars
+from gangproof.runtime.streams import printable
+
+
+def echo(text: str, *, err: bool = False, nl: bool = True) -> None:
+    """Print as `click.echo` does, but without control characters."""
+    click.echo(printable(text), err=err, nl=nl)
 
 
 def print_message(text: str) -> None:
     """Print an error or a warning on stderr. It is wrapped only on a terminal, so that a script gets it in one line."""
+    text = printable(text)
     if sys.stderr.isatty():
         text = "\n".join(map(_wrapped, text.split("\n")))
     with without_bars():

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 import gangproof
+from gangproof.commands.messages import echo
 from gangproof.commands.options import Count
 from gangproof.commands.terminal import print_result, warn
 from gangproof.output.text import paragraph
@@ -65,8 +66,8 @@ def command(output: Path, ray: str | None, **options: Any) -> int:
         return 0
     print_result(snapshot, as_json=False)
     names = "are anonymized" if options["anonymize"] else "are kept; --anonymize replaces them"
-    click.echo(f"\nWrote {sum(map(len, snapshot.objects.values()))} objects. Names and labels {names}.")
-    click.echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
+    echo(f"\nWrote {sum(map(len, snapshot.objects.values()))} objects. Names and labels {names}.")
+    echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
     return 0
 
 
@@ -79,6 +80,6 @@ def _ray(snapshot: RaySnapshot, output: Path) -> int:
         return 0
     nodes = len(snapshot.content["status"]["cluster_resource_state"]["node_states"])
     types = f", and the node types of {snapshot.configuration}" if snapshot.configuration else ""
-    click.echo(paragraph(f"Wrote {nodes} nodes with their demand{types}. Names and labels are kept."))
-    click.echo(f"Next: gangproof explain-pending {shlex.quote(str(output))}")
+    echo(paragraph(f"Wrote {nodes} nodes with their demand{types}. Names and labels are kept."))
+    echo(f"Next: gangproof explain-pending {shlex.quote(str(output))}")
     return 0

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.commands.messages import print_message
+from gangproof.commands.messages import echo, print_message
 from gangproof.output.answer import Answer, to_json, without_notices
 from gangproof.output.notices import faults_of, warnings_of
 from gangproof.output.text import to_text
@@ -25,7 +25,7 @@ def print_answer(result: object, shown: str | None = None) -> None:
     """Print the JSON of a result. If standard output is not UTF-8, escape everything but ASCII."""
     answer = to_json(result, property=shown)
     utf8 = codecs.lookup(sys.stdout.encoding or "utf-8").name == "utf-8"
-    click.echo(_indented(answer, ensure_ascii=not utf8))
+    echo(_indented(answer, ensure_ascii=not utf8))
 
 
 def print_document(result: Answer, **options: Any) -> None:

@@ -22,6 +22,7 @@ from gangproof.output.document import (
 )
 from gangproof.output.media import suited
 from gangproof.output.text import MAX_ROWS
+from gangproof.runtime.streams import printable
 
 _MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
 _LIST_OR_RULE: Final = re.compile(r"^(\d+(?=[.)](?: |$))|(?=[-+]))")
@@ -38,7 +39,7 @@ _CODE: Final = re.compile(
 
 def to_markdown(blocks: Iterable[Block]) -> str:
     """Return the blocks, without figures and details."""
-    return "\n\n".join(filter(None, map(_block, suited(blocks, Medium.COMMENT))))
+    return printable("\n\n".join(filter(None, map(_block, suited(blocks, Medium.COMMENT)))))
 
 
 def _block(block: Block) -> str:

@@ -21,6 +21,7 @@ from gangproof.output.document import (
     Table,
 )
 from gangproof.output.media import suited
+from gangproof.runtime.streams import printable
 
 if TYPE_CHECKING:
     from fractions import Fraction
@@ -36,8 +37,9 @@ _MIN_WIDTH_OF_TWO = 40
 
 
 def to_text(blocks: Iterable[Block], medium: Medium = Medium.TERMINAL) -> str:
-    """Return the blocks with an empty line between them, and without figures and details."""
-    return "\n\n".join(filter(None, (_block(block, WIDTH, indent="") for block in suited(blocks, medium))))
+    """Return the blocks with an empty line between them, and without figures, details and control characters."""
+    texts = (_block(block, WIDTH, indent="") for block in suited(blocks, medium))
+    return printable("\n\n".join(filter(None, texts)))
 
 
 def _block(block: Block, width: int, indent: str) -> str:
@@ -98,7 +100,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
 
 def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
     """Wrap ``text``, and indent all lines but the first."""
-    return "\n".join(_wrap(text, width, indent))
+    return printable("\n".join(_wrap(text, width, indent)))
 
 
 def _wrap(text: str, width: int, indent: str = "") -> list[str]:

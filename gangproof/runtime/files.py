@@ -13,12 +13,15 @@ import enum
 import os
 import re
 import stat
+import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Final
 
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import FileError
+from gangproof.runtime.interrupts import cleaning_up_when_ended
+from gangproof.runtime.streams import descriptor_of
 
 MARKDOWN_MARK: Final = "<!-- Written by gangproof. -->\n"
 """The first line of an answer in a Markdown file, which could begin with anything. Readers do not see it."""
@@ -104,14 +107,19 @@ def _check_file(file: Path, kind: OutputKind | None, taken: Iterable[Path] = ())
                 raise FileError(f"{file} would be overwritten, but this command also uses it")
             if os.path.realpath(file) == os.path.realpath(other):
                 raise FileError(f"{file} would be written twice")
-        if file.exists() and not file.is_file():
-            return  # a pipe or a device has no content to lose
+        if _is_stream(file):
+            return
         if not os.access(Path(os.path.realpath(file)).parent, os.W_OK | os.X_OK):
             raise FileError(f"{file}: cannot be written: its directory is not writable")
         if file.exists():
             _check_content(file, kind)
     except OSError as error:
         raise FileError(f"{file}: cannot be written: {error.strerror}") from None
+
+
+def _is_stream(file: Path) -> bool:
+    """A pipe or a device has no content to lose. Nor has the file to which the shell sends our output."""
+    return file.exists() and (not file.is_file() or descriptor_of(file) is not None)
 
 
 def _check_content(file: Path, kind: OutputKind | None) -> None:
@@ -132,7 +140,7 @@ def remove_earlier(file: Path, kind: OutputKind) -> None:
     """Delete an earlier output of this kind. Raises FileError for any other file."""
     _check_file(file, kind)
     try:
-        if file.is_file() and file.stat().st_size:
+        if file.exists() and not _is_stream(file) and file.stat().st_size:
             file.resolve().unlink()
     except OSError as error:
         raise FileError(f"{file}: cannot be written: {error.strerror}") from None
@@ -154,6 +162,7 @@ def check_empty_directory(directory: Path, taken: Iterable[Path] = ()) -> None:
             raise FileError(f"{directory} must be empty, but this command also writes {other}")
 
 
+@cleaning_up_when_ended()
 def write_directory(directory: Path, texts: Mapping[str, str]) -> None:
     """Write all these files into a new or empty directory, or none. Raises FileError."""
     check_empty_directory(directory)
@@ -187,26 +196,31 @@ def write_files(texts: Mapping[Path, str], kind: OutputKind) -> None:
         write_text(file, text, kind)
 
 
+@cleaning_up_when_ended()
 def write_text(file: Path, text: str | Iterable[str], kind: OutputKind | None = None) -> None:
     """Write all of ``text``, or of its pieces, in UTF-8; or leave the old file as it is and raise FileError.
 
-    It replaces only an earlier output of ``kind``. A link is followed. A pipe or a device is written to directly.
+    It replaces only an earlier output of ``kind``. A link is followed. A pipe, a device or the standard output is
+    written to directly. A lone surrogate, which UTF-8 lacks, is written as its escape.
     """
     _check_file(file, kind)
     pieces = [text] if isinstance(text, str) else text
     try:
-        if file.exists() and not file.is_file():
-            with file.open("w", encoding="utf-8") as stream:
+        if _is_stream(file):
+            sys.stdout.flush()
+            descriptor = descriptor_of(file)  # opening its file again would empty it
+            target = file if descriptor is None else os.dup(descriptor)
+            with open(target, "w", encoding="utf-8", errors="backslashreplace") as stream:  # noqa: PTH123
                 stream.writelines(pieces)
             return
-        target = Path(os.path.realpath(file))
-        part = target.with_name(f".gangproof-{os.urandom(6).hex()}")
+        real = Path(os.path.realpath(file))
+        part = real.with_name(f".gangproof-{os.urandom(6).hex()}")
         try:
-            with part.open("x", encoding="utf-8") as stream:
+            with part.open("x", encoding="utf-8", errors="backslashreplace") as stream:
                 stream.writelines(pieces)
-            if target.exists():
-                part.chmod(stat.S_IMODE(target.stat().st_mode))
-            part.replace(target)
+            if real.exists():
+                part.chmod(stat.S_IMODE(real.stat().st_mode))
+            part.replace(real)
         finally:
             part.unlink(missing_ok=True)
     except OSError as error:

@@ -23,7 +23,9 @@ R = TypeVar("R")
 
 _RETRY_SECONDS: Final = 0.05
 """An interrupt that came at once would be lost in the hook that repeats it."""
-_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
+_ENDING_SIGNALS: Final = tuple(number for number in signal.Signals if number.name in ("SIGTERM", "SIGHUP"))
+"""By default, these end the process without any clean-up. Windows has no SIGHUP."""
+_SIGNALS: Final = (signal.SIGINT, *_ENDING_SIGNALS)
 
 
 @contextlib.contextmanager
@@ -92,6 +94,31 @@ def answers_when_interrupted(function: Callable[P, R]) -> Callable[P, R]:
         raise interrupt
 
     return call
+
+
+@contextlib.contextmanager
+def cleaning_up_when_ended() -> Iterator[None]:
+    """Let SIGTERM or SIGHUP run the ``finally`` clauses within the block, and only then end the process.
+
+    Python handles no signal during a call of a solver, so this is only for work with files and other processes.
+    """
+    received: list[int] = []
+
+    def unwind(number: int, frame: FrameType | None) -> None:
+        received.append(number)
+        if len(received) == 1:  # a second signal must not cut the clean-up short
+            raise SystemExit(128 + number)
+
+    taken = [number for number in _ENDING_SIGNALS if _gets_interrupts() and signal.getsignal(number) is signal.SIG_DFL]
+    try:
+        for number in taken:
+            signal.signal(number, unwind)
+        yield
+    finally:
+        for number in taken:
+            signal.signal(number, signal.SIG_DFL)
+        if received:
+            signal.raise_signal(received[0])
 
 
 def _gets_interrupts() -> bool:

@@ -1,13 +1,39 @@
-"""Redirects a standard stream. Every package may import this module."""
+"""The standard streams: their redirection, and what may be printed on them. Every package may import this module."""
 
 from __future__ import annotations
 
+import os
+import re
+import stat
 import sys
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Final, Literal, TextIO
+
+_UNPRINTABLE: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
+"""Control characters other than a tab or a newline, the overrides of the direction of writing, and lone surrogates."""
+
+
+def printable(text: str) -> str:
+    r"""Replace each character that could move a cursor, or that UTF-8 lacks, by an escape such as ``\u001b``.
+
+    JSON has the same escapes, so a JSON text keeps its meaning.
+    """
+    return _UNPRINTABLE.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+
+
+def descriptor_of(path: Path) -> int | None:
+    """Return 1 or 2 if ``path`` is the file or the pipe to which standard output or standard error goes."""
+    for descriptor in (1, 2):
+        with suppress(OSError):
+            status = os.fstat(descriptor)
+            is_redirected = stat.S_ISREG(status.st_mode) or stat.S_ISFIFO(status.st_mode)
+            if is_redirected and os.path.samestat(status, path.stat()):
+                return descriptor
+    return None
 
 
 @dataclass(eq=False)

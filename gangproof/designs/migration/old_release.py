@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib.metadata
 import json
 import os
@@ -10,6 +11,8 @@ import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
+
+import psutil
 
 from gangproof.runtime.errors import FileError, UserError
 
@@ -42,10 +45,27 @@ def rewrite(file: Path, target: Path, words: Sequence[str], old_python: str | No
 
 
 def _run(command: Sequence[str | Path], environment: Mapping[str, str]) -> subprocess.CompletedProcess[bytes]:
+    """If this is interrupted, nothing goes on writing into the temporary folder, not even a child of git."""
+    pipe = subprocess.PIPE
     try:
-        return subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, check=False)
+        process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe)
     except OSError as error:
         raise UserError(f"{command[0]} cannot be run: {error.strerror}") from None
+    with process:
+        try:
+            output, errors = process.communicate()
+        finally:
+            if process.poll() is None:
+                _kill_with_descendants(psutil.Process(process.pid))
+    return subprocess.CompletedProcess(command, process.returncode, output, errors)
+
+
+def _kill_with_descendants(parent: psutil.Process) -> None:
+    family = [parent, *parent.children(recursive=True)]
+    for process in family:
+        with contextlib.suppress(psutil.NoSuchProcess):
+            process.kill()
+    psutil.wait_procs(family, timeout=1)
 
 
 def fetched(folder: Path) -> Path:

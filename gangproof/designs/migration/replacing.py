@@ -12,11 +12,13 @@ from pathlib import Path
 
 from gangproof.designs.migration.old_release import rewrite
 from gangproof.runtime.errors import FileError, explain_platform
+from gangproof.runtime.interrupts import cleaning_up_when_ended
 
 with explain_platform("a migration"):
     import fcntl
 
 
+@cleaning_up_when_ended()
 def migrate(file: Path, words: Sequence[str], old_python: str | None = None) -> str:
     """Migrate ``file``, and say what was done. At any moment, it is either the whole original or wholly migrated."""
     real = file.resolve()

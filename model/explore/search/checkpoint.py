@@ -9,7 +9,8 @@ A checkpoint stores states, level and batch boundaries, and first occurrences. H
     sections                      starts, parents and children of each shard; seen, fired; then the states
     32 bytes                      SHA-256 of the sections
 
-Writing is atomic (temporary file, fsync, rename), and only replaces a checkpoint of the same machine.
+Writing is atomic (temporary file, fsync, rename), and only replaces a checkpoint of the same machine that has no more
+states.
 """
 
 from __future__ import annotations
@@ -59,6 +60,10 @@ class CheckpointError(FileError):
     """A checkpoint cannot be read, resumed or written."""
 
 
+class LongerCheckpoint(CheckpointError):
+    """The file is kept, because it has a longer search of the same machine."""
+
+
 # ---- writing
 
 
@@ -68,6 +73,7 @@ def write(path: Path, search: Search) -> int:
     On OSError or CheckpointError, the previous file is intact.
     """
     check_target(path, search)
+    _check_progress(path, search)
     target = Path(os.path.realpath(path))
     _remove_abandoned(target)
     # O_EXCL protects the user's files and those of other runs.
@@ -142,6 +148,19 @@ def _check_replaced(path: Path, file: BinaryIO, search: Search | None) -> None:
         raise CheckpointError(f"{error}; {kept}") from None
     if other is not None:
         raise CheckpointError(f"{path} {other}; {kept}")
+
+
+def _check_progress(path: Path, search: Search) -> None:
+    """Raise LongerCheckpoint if ``path``, which `check_target` has accepted, has got further than ``search``."""
+    if not path.exists() or not path.stat().st_size:
+        return
+    with path.open("rb") as file:
+        stored = sum(_read_header(path, file)["counts"])
+    if stored > search.count:
+        raise LongerCheckpoint(
+            f"{path} is kept, because its search has {stored:,} states and this one has {search.count:,}; "
+            "resume from that file, or delete it"
+        )
 
 
 def _write(file: BinaryIO, search: Search) -> int:

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from model.explore.search.checkpoint import CheckpointError, check_target, short_digest, write
+from model.explore.search.checkpoint import CheckpointError, LongerCheckpoint, check_target, short_digest, write
 from model.explore.search.search import Search
 
 
@@ -39,13 +39,20 @@ class Saving:
         self._required: Final = required
         self._own_name = own_name
         self._unusable: str | None = None
-        self.warnings: Final[list[str]] = []
+        self._failures: Final[list[str]] = []
+        self._kept: str | None = None
+        """Why the file was kept, until this search has overtaken it."""
         self.written: int | None = None
         self._every: Final = every
         self._always: Final = always
         self._warn: Final = warn
         self._last = time.perf_counter()
         self._at: tuple[int, ...] | None = None
+
+    @property
+    def warnings(self) -> list[str]:
+        """Why a checkpoint was not written."""
+        return self._failures if self._kept is None else [*self._failures, self._kept]
 
     def at_start(self, search: Search) -> None:
         """Check that the checkpoint can be written."""
@@ -90,12 +97,16 @@ class Saving:
         self._name(search)
         try:
             self.written = write(self.path, search)
-            self._at = search.expanded + search.counts
+            self._at, self._kept = search.expanded + search.counts, None
+        except LongerCheckpoint as error:
+            if self._kept is None and self._warn is not None:
+                self._warn(str(error))
+            self._kept = str(error)
         except (OSError, CheckpointError) as error:
             reason = error.strerror if isinstance(error, OSError) else error
             kept = "" if self.written is None else "; the previous checkpoint is intact"
             text = str(error) if isinstance(error, CheckpointError) else f"no checkpoint in {self.path}: {reason}"
-            self.warnings.append(text + kept)
+            self._failures.append(text + kept)
             if self._warn is not None:
                 self._warn(text + kept)
         self._last = time.perf_counter()
