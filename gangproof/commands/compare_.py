@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,10 +24,12 @@ from gangproof.commands.options import (
     without_default_limits,
 )
 from gangproof.commands.terminal import print_result
-from gangproof.output.answer import as_view
+from gangproof.output.answer import Answer, as_view
+from gangproof.output.document import Labelled
 from gangproof.output.html import to_page
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
+from reference.errors import series
 
 
 @click.command("compare")
@@ -133,13 +136,20 @@ def command(
     shows_witness = verbose or (not placements and (as_json or page is not None))
     result = gangproof.compare(paths, **options, witness=shows_witness)
     if page is not None:
-        write_text(page, to_page("Greedy against optimal", as_view(result)), OutputKind.PAGE)
+        _write_page(page, "Greedy against optimal", result, paths, options["nodes"])
     if isinstance(result, ComparisonReport):
         warnings = None if as_json else shown_warnings(result, verbose=verbose)
         print_result(result, as_json, warnings=warnings, with_placements=placements, verbose=verbose)
     else:
         print_result(result, as_json)
     return result.exit_status
+
+
+def _write_page(page: Path, title: str, result: Answer, paths: Sequence[str], nodes: Sequence[str]) -> None:
+    """Write a page that names its input, because its reader has not seen the command."""
+    names = series(["standard input" if path == "-" else path for path in paths])
+    of_nodes = f", on the nodes {series(nodes)}" if nodes else ""
+    write_text(page, to_page(title, [Labelled("Input", names + of_nodes), *as_view(result)]), OutputKind.PAGE)
 
 
 def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: bool, **options: Any) -> int:
@@ -149,7 +159,7 @@ def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: boo
     check_outputs((page, OutputKind.PAGE))
     result = gangproof.rank(paths, **options)
     if page is not None:
-        write_text(page, to_page("Policies against the optimum", as_view(result)), OutputKind.PAGE)
+        _write_page(page, "Policies against the optimum", result, paths, options["nodes"])
     print_result(result, as_json, verbose=verbose)
     return result.exit_status
 

@@ -527,7 +527,7 @@ def _witness(
     witness = find_witness(contender.cluster, search, proven=first.standing.proven, cost=cost)
     if witness is None and not seconds:
         return None, (
-            "the time limit was reached before the search began. Raise --time-limit, or run again if this was the "
+            "the time limit was reached before the search began. Raise it, or run again if this was the "
             "first run on this machine, which also compiles the solver"
         )
     if witness is None:

@@ -206,7 +206,8 @@ class LossSearch:
             regrets = regrets_within(Yardstick(cluster, start, ("admission",)), best, order, allowance)
             for regret in regrets:
                 position = self._order.gangs.index(regret.gang) + 1
-                yield gang, replace(self.with_obstacles(regret, ()), position=position)
+                outcome = regret.outcome and self.repacking.as_whole(regret.outcome, turn, [gang])
+                yield gang, replace(self.with_obstacles(regret, ()), position=position, outcome=outcome)
 
     def _held_back(self, gang: str, allowance: Allowance) -> HeldBack | None:
         """Return None for a gang that the nodes had no room for, with or without the rule."""

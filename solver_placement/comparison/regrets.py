@@ -12,7 +12,7 @@ import math
 import time
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from reference.cluster import Application, Assignment, Cluster, GangState, GangStatus, Placement, ReasonCode, RunningPod
 from reference.cluster.cards import device_resources
@@ -62,6 +62,8 @@ class Regret:
     """Whether the policy found no room, and ``better`` may rest on another arrangement of the shares of GPUs."""
     followers: int = 0
     """How many later gangs the solver places beside ``better``. The policy might place them worse."""
+    outcome: Placement | None = field(default=None, compare=False, repr=False, metadata={"json": False})
+    """The policy's earlier decisions, then ``better``, and then the solver's choice for the later gangs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,6 +195,7 @@ class _Search:
         self._cluster = yardstick.cluster
         self._required = yardstick.required
         self._placement = placement
+        self._evictions = yardstick.placement.evictions
         self._objectives = objectives
         self._phase = phase
         self._allowance = allowance
@@ -237,7 +240,10 @@ class _Search:
         def regret(kind: Mistake, cost: int, better: Placement) -> Regret:
             cells = _cells(self._placement, gang), _cells(better, gang)
             flavors = _flavors(self._placement, gang), _flavors(better, gang)
-            return Regret(gang, after.fixed, kind, cost, *cells, *flavors, followers=len(set(better.admitted) - {gang}))
+            followers = len(set(better.admitted) - {gang})
+            earlier = _part(self._placement, set(self.gangs[: before.fixed]))
+            outcome = replace(_joined(earlier, better), evictions=self._evictions)
+            return Regret(gang, after.fixed, kind, cost, *cells, *flavors, followers=followers, outcome=outcome)
 
         if gang not in self._placement.admitted:
             yield regret(Mistake.REFUSAL, before.loss - after.loss, before.best)

@@ -69,5 +69,5 @@ def _remedy(
         wanted = {feature for feature, who in lacking.items() if own[0] in who and SOLVER not in who}
         wanted |= parse_features((options or {}).get("features", ()))
         listed = ",".join(each.name.lower() for each in Feature if each in wanted)
-        steps.append(f"pass `--option features={listed}` if your policy enforces it")
+        steps.append(f"set the option `features={listed}` if your policy enforces it")
     return f"To keep the rule, {', and '.join(steps)}."

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from gangproof.inputs.about import AboutCluster
-from gangproof.output.answer import Json
+from gangproof.output.answer import Json, as_markdown
 from gangproof.output.rows import Row
 from gangproof.placements.compare.answer.document import comparison_document
 from gangproof.placements.compare.dropped_rules import DroppedRule
@@ -81,6 +81,10 @@ class ComparisonReport(Compared, AboutCluster):
     document = comparison_document
     json_format = Json("compare", COMPARE)
     notebook_options: ClassVar[Mapping[str, object]] = {"is_view": True}
+
+    def markdown(self) -> str:
+        """Return the answer as a comment that is fit to post. Unlike a terminal's, it is not shortened."""
+        return as_markdown(self, is_view=True)
 
     @property
     def exit_status(self) -> int:

@@ -137,7 +137,7 @@ def _caveats_of_runs(cluster: Cluster, runs: Collection[PolicyRun], results: Seq
     caveats = [caveat for run in runs for caveat in run.caveats]
     caveats += reservation_caveats(cluster, {name for run in runs for name in run.placement.released})
     if late := [result.name for result in results if result.is_cut_short]:
-        text = f"the time ran out before all losses of {sample(late, 3)} were found; raise --time-limit"
+        text = f"the time ran out before all losses of {sample(late, 3)} were found; raise the time limit"
         caveats.append(Caveat("time limit", text, effects=Effect.NONE))
     return caveats
 

@@ -8,6 +8,7 @@ from typing import Final
 
 from gangproof.output.owners import owner_names
 from gangproof.output.text import counted
+from gangproof.placements.figures.key import OTHER_GANGS, Key
 from gangproof.placements.figures.units import unit_of
 from model.results.display import drawing
 from model.results.display.drawing import Panel, Row, Segment, Text
@@ -17,17 +18,20 @@ from solver_placement.comparison.scarce_resource import amount_of
 
 _MAX_NODES: Final = 10
 """Of each kind: those that are freed, and those that get the moved pods."""
-_GANG, _MOVED, _NEW = drawing.COLOURS[:3]
+_MOVED: Final = "#e3b400"
+"""A yellow that is not in the palette of the gangs."""
 
 _Pods = dict[str, list[Segment]]
 """By node."""
 
 
 def before_and_after(
-    cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str, owners: Mapping[str, str]
+    cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str, owners: Mapping[str, str], key: Key
 ) -> str:
-    """The ``gangs`` have one colour, and the moved pods another. ``owners`` are shown in place of gangs."""
-    before, after = _pods(cluster, placement, gangs, resource)
+    """Draw the moves that make room for ``gangs``. ``owners`` are shown in place of gangs."""
+    is_single = len(cluster.applications) == 1  # then the key is about task groups
+    colours = {cluster.applications[0].name: drawing.COLOURS[0]} if is_single else key.colours()
+    before, after = _pods(cluster, placement, colours, resource)
     freed = dict.fromkeys(cell.node for cell in placement.assignments if cell.application in gangs)
     freed |= dict.fromkeys(move.source for move in placement.moves)
     targets = dict.fromkeys(move.target for move in placement.moves if move.target and move.target not in freed)
@@ -50,13 +54,15 @@ def before_and_after(
         Panel("before", [f"no room for {name}"], parts(before)),
         Panel(f"with {counted(len(placement.moves), 'move')}", [f"room for {name}"], parts(after)),
     ]
-    legend = {_GANG: name, _MOVED: "moved pods", _NEW: "other gangs that start", drawing.GREY: "pods that stay"}
+    legend = {drawing.GREY: "other bound pods"}
+    legend |= {colour: owner_names(owners)(gang) for gang, colour in colours.items()}
+    legend |= {OTHER_GANGS: "other gangs", _MOVED: "moved pods"}
     used = {segment.colour for node in (*freed, *targets) for segment in (*before[node], *after[node])}
     shown = [(Segment(colour), text) for colour, text in legend.items() if colour in used]
     return drawing.draw("The nodes before and after the moves", panels, shown)
 
 
-def _pods(cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str) -> tuple[_Pods, _Pods]:
+def _pods(cluster: Cluster, placement: Placement, colours: Mapping[str, str], resource: str) -> tuple[_Pods, _Pods]:
     bound = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}
     free = cluster.free_by_node()
     staying = Counter({node.name: amount_of(resource, node.capacity - free[node.name]) for node in cluster.nodes})
@@ -73,7 +79,7 @@ def _pods(cluster: Cluster, placement: Placement, gangs: Collection[str], resour
     requests = {(gang.name, group.name): group.pod_resource for gang in definitions for group in gang.task_groups}
     for cell in placement.assignments:
         size = amount_of(resource, requests[cell.application, cell.task_group])
-        after[cell.node].append(Segment(_GANG if cell.application in gangs else _NEW, size, cell.count))
+        after[cell.node].append(Segment(colours.get(cell.application, OTHER_GANGS), size, cell.count))
     return before, after
 
 

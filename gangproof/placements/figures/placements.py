@@ -11,6 +11,7 @@ from typing import Final
 
 from gangproof.output.canvas import COLOURS, WIDTH, canvas, label, line_count, to_svg
 from gangproof.output.text import counted, percent
+from gangproof.placements.figures.key import OTHER_GANGS, Key
 from gangproof.placements.figures.units import unit_of
 from model.results.display import drawing
 from model.results.display.drawing import Panel, Profile, Row, Segment, Text
@@ -21,10 +22,9 @@ from reference.manifests.quantity import is_gpu
 _MAX_NODES: Final = 16
 _MAX_DIFFERING: Final = 10
 """Each node of a busy cluster brings several gangs, and the legend must stay readable."""
+_BESIDE_NAMED: Final = 4
+"""However many nodes the answer names, this many others are drawn, such as those that the lost gang gets."""
 _MAX_LEGEND: Final = 60
-_MAX_COLOURS: Final = 6
-"""With more gangs, only the first marked ones have a colour of their own."""
-_OTHER_GANGS: Final = "#5b6472"
 _BOUND: Final = ""
 """Stands for the bound pods that belong to no waiting gang."""
 
@@ -33,61 +33,86 @@ Loads = dict[str, dict[tuple[str, PodState], Resources]]
 
 
 def nodes(
-    cluster: Cluster, placements: Mapping[str, Placement], snapshot: Cluster | None = None, marked: Collection[str] = ()
+    cluster: Cluster,
+    placements: Mapping[str, Placement],
+    snapshot: Cluster | None = None,
+    key: Key | None = None,
+    named_nodes: Sequence[str] = (),
 ) -> str | None:
-    """Draw the placements side by side, or return None if there are no nodes or requests."""
-    return node_picture(cluster, placements, snapshot, marked) if cluster.nodes and _scarcest(cluster) else None
+    """Like `node_picture`, but return None if there are no nodes or requests."""
+    if not cluster.nodes or not _scarcest(cluster):
+        return None
+    return node_picture(cluster, placements, snapshot, key, named_nodes)
 
 
 def node_picture(
-    cluster: Cluster, placements: Mapping[str, Placement], snapshot: Cluster | None = None, marked: Collection[str] = ()
+    cluster: Cluster,
+    placements: Mapping[str, Placement],
+    snapshot: Cluster | None = None,
+    key: Key | None = None,
+    named_nodes: Sequence[str] = (),
 ) -> str:
     """Draw a panel for each placement, with the two resources that are most in demand.
 
     If pods are evicted or moved, a first panel shows where they were. ``snapshot`` still has the topology constraints
-    that were removed from ``cluster`` for a policy that does not support them. A star is beside each node that
-    has a gang of ``marked``. Of a large cluster, the nodes are drawn on which the placements differ most.
+    that were removed from ``cluster`` for a policy that does not support them. Of a large cluster, it draws the
+    ``named_nodes``, and those on which the placements differ most.
     """
-    shown = [(name, list(_caption(each)), _loads(cluster, each)) for name, each in placements.items()]
-    if any(each.evictions or each.moves for each in placements.values()):
+    key = key or Key.of(cluster)
+    shown = [(name, list(_caption(placement)), _loads(cluster, placement)) for name, placement in placements.items()]
+    compared = [loads for _, _, loads in shown]
+    if any(placement.evictions or placement.moves for placement in placements.values()):
         before = _loads(cluster, Placement((), ()))
-        if before != shown[0][2]:
+        if before != compared[0]:
             shown.insert(0, ("before", ["the snapshot"], before))
-    is_small, resources = len(cluster.nodes) <= _MAX_NODES, _scarcest(cluster)[:2]
-    compared = [loads for _, _, loads in shown[-len(placements) :]]
-    differing = [] if is_small or not resources else _differing_nodes(compared, resources[0], marked)
-    drawn = (
-        cluster
-        if is_small
-        else replace(cluster, nodes=tuple(n for n in cluster.nodes if n.name in differing[:_MAX_DIFFERING]))
-    )
+
+    resources = _scarcest(cluster)[:2]
+    drawn, differing = cluster, []
+    if len(cluster.nodes) > _MAX_NODES:
+        differing = _differing_nodes(compared, resources[0], key.starred) if resources else []
+        named = list(dict.fromkeys(named_nodes))[:_MAX_NODES]
+        chosen = list(dict.fromkeys((*named, *differing)))[: max(_MAX_DIFFERING, len(named) + _BESIDE_NAMED)]
+        drawn = replace(cluster, nodes=tuple(node for node in cluster.nodes if node.name in chosen))
+
     holders = {holder for _, _, loads in shown for node in drawn.nodes for holder in loads[node.name]}
-    gangs = sorted({gang for gang, _ in holders})
-    named = [gang for gang in gangs if gang != _BOUND]
-    if marked and len(named) > _MAX_COLOURS:
-        named = [gang for gang in marked if gang in named][:_MAX_COLOURS]
-    colours = dict.fromkeys(gangs, _OTHER_GANGS) | dict(zip(named, drawing.colours(), strict=False))
-    colours[_BOUND] = drawing.GREY
-    panels, domains = [], _domains(cluster, snapshot or cluster)
+    colours = {gang: OTHER_GANGS for gang, _ in holders} | key.colours() | {_BOUND: drawing.GREY}
+    domains = _domains(cluster, snapshot or cluster)
+    panels = []
     for name, caption, loads in shown:
         parts: list[Row | Profile | Text] = []
         if differing:
             parts.append(Text(f"all nodes: {_idle_text(cluster, loads, resources[0])}"))
-            parts.append(Text(f"{len(drawn.nodes)} of {counted(len(differing), 'node')} that differ"))
+            parts.append(
+                Text(f"{len(drawn.nodes)} of {counted(len(cluster.nodes), 'node')}; {len(differing):,} differ")
+            )
         for resource in resources[:1] if differing else resources:
             if drawn.nodes:
-                parts += _bars(drawn, loads, resource, colours, domains, marked)
+                parts += _bars(drawn, loads, resource, colours, domains, key.starred)
             else:
                 parts += _profile(cluster, loads, resource)
         panels.append(Panel(name, caption, parts))
-    legend = [(Segment(colours[gang]), f"{gang} *" if gang in marked else gang) for gang in named]
-    if _OTHER_GANGS in colours.values():
-        legend.append((Segment(_OTHER_GANGS), "other gangs"))
-    if _BOUND in gangs:
+    return drawing.draw("The usage of each node", panels, _legend(cluster, key, holders))
+
+
+def _legend(cluster: Cluster, key: Key, holders: Collection[tuple[str, PodState]]) -> list[tuple[Segment, str]]:
+    """A starred gang is listed even if it is on no node that is drawn, so that the legends of one answer agree."""
+    drawn = {gang for gang, _ in holders}
+    waiting = {gang.name for gang in cluster.applications}
+    listed = drawn | waiting.intersection(key.starred)
+    legend = [
+        (Segment(colour), f"{gang} *" if gang in key.starred else gang)
+        for gang, colour in key.colours().items()
+        if gang in listed
+    ]
+    if len(legend) > _MAX_LEGEND:
+        return []
+    if drawn - {_BOUND, *key.coloured}:
+        legend.append((Segment(OTHER_GANGS), "other gangs"))
+    if _BOUND in drawn:
         legend.insert(0, (Segment(drawing.GREY), "other bound pods"))
     if any(state is PodState.PLACEHOLDER for _, state in holders):
         legend.append((Segment(drawing.INK, state=PodState.PLACEHOLDER), "pale: placeholders"))
-    return drawing.draw("The usage of each node", panels, legend if len(named) <= _MAX_LEGEND else ())
+    return legend
 
 
 def _differing_nodes(compared: Sequence[Loads], resource: str, marked: Collection[str]) -> list[str]:

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Code, Details, Headline, Labelled, Lines, Section, Table
+from gangproof.output.document import Block, Code, Details, Headline, Hint, Labelled, Lines, Section, Table
 from gangproof.output.text import counted, percent
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.cluster import cluster_tables, node_text
@@ -65,7 +65,10 @@ def _failure(result: Fuzzed, failure: Trial) -> Iterator[Block]:
         yield node_figure(failure.cluster, {result.policy: failure.placement})
         yield _placements({"the policy": failure.placement})
     if failure.kind in _BEYOND_RESOURCES and not result.exhaustive:
-        yield "To test the packing without such rules, add --resources-only."
+        yield Hint(
+            command="To test the packing without such rules, add --resources-only",
+            python="To test the packing without such rules, pass resources_only=True",
+        )
 
 
 def _losses(result: Fuzzed) -> Iterator[Block]:
@@ -82,7 +85,8 @@ def _losses(result: Fuzzed) -> Iterator[Block]:
         return
     witness = result.gap.witness
     if witness and smallest and not result.file:
-        yield f"{_gap_sentence(result.gap)} -o FILE shows and saves the cluster with that gap."
+        sentence = _gap_sentence(result.gap).removesuffix(".")
+        yield Hint(sentence, command="-o FILE shows and saves the cluster with that gap")
         yield Details("The cluster with the worst gap", lambda: _worst_gap(witness))
         return
     yield _gap_sentence(result.gap)
@@ -170,8 +174,8 @@ def _notes(result: Fuzzed) -> Iterator[str]:
     names = [each.name.lower() for each in result.untested if each is not Feature.FLAVORS]
     if result.resources_only:
         yield (
-            "Left out by --resources-only: quotas and other limits of queues, selectors, affinities, taints, cordons, "
-            "limits on pods per node, priorities, partly placed gangs, and all optional features."
+            "Left out, to test only resources: quotas and other limits of queues, selectors, affinities, taints, "
+            "cordons, limits on pods per node, priorities, partly placed gangs, and all optional features."
         )
     elif names and not result.exhaustive:
         yield f"Not tested, because the policy does not declare these features: {', '.join(names)}."

@@ -7,7 +7,7 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from gangproof.output.document import Block, Headline, Lines, Table
+from gangproof.output.document import Block, Headline, Hint, Lines, Table
 from gangproof.output.text import counted, percent
 from gangproof.placements.wording.placement import caveat_list, release_line
 from reference.cluster import MEMORY, VCORE, Caveat
@@ -32,7 +32,10 @@ def launches_document(result: LaunchComparison) -> Iterator[Block]:
         yield _resource_table(_sides(row))
         yield f"{summary(row, 'Ray')} {basis(row)}"
     if any(row.placement.pending for row in result.comparisons):
-        yield "To see why demand is pending, run gangproof explain-pending."
+        yield Hint(
+            command="To see why demand is pending, run gangproof explain-pending",
+            python="To see why demand is pending, call gangproof.explain_pending",
+        )
     yield Lines(_notes(result))
     yield caveat_list(result.caveats)
     yield release_line(result.release)

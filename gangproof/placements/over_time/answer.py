@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Figure, Headline, Lines, Table
+from gangproof.output.document import Block, Figure, Headline, Hint, Lines, Table
 from gangproof.output.text import WIDTH, counted
 from gangproof.placements.simulate.answer import span, unit_for
 from gangproof.placements.wording.placement import caveat_list, release_line, unknown_text
@@ -140,11 +140,14 @@ def _excess_cell(row: PolicyOverTime) -> str:
     return f"{low / 10**digits:,.{digits}f} to {high / 10**digits:,.{digits}f}"
 
 
-def notes(result: ComparedOverTime) -> Iterator[str]:
+def notes(result: ComparedOverTime) -> Iterator[Block]:
     """Yield how to read the table."""
     yield from dict.fromkeys(each.text for row in result.policies for each in row.dropped_rules)
     if len(result.seeds) > 1:
         yield "Figures are means over the seeds, with 95 % confidence intervals."
+    elif drawing := [policy.label for policy in result.policies if policy.first.has_drawn_ties]:
+        statement = f"Ties fall at random under {series(drawing)}, and this is one draw"
+        yield Hint(statement, command="--seeds 10 gives means", python="seeds=10 gives means")
     if len({row.unfinished.mean for row in result.policies}) > 1:
         yield "The policies finish different numbers of jobs, and the means leave out the others. Compare with care."
     for row in result.policies:
@@ -165,12 +168,14 @@ def notes(result: ComparedOverTime) -> Iterator[str]:
             yield "A policy has no excess if it finishes other jobs than optimal, or ignores a rule such as topology."
 
 
-def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None = None) -> str:
+def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None = None) -> Block:
     """Return what the excess refers to. ``unit`` is that of the table above it."""
     time = f"{float(bound / unit[1]):,.1f} {unit[0]}" if unit else span(bound)
     if is_proved:
         return f"The excess is over the least mean completion time without preemption, {time}."
-    return (
+    return Hint(
         "The optimum is not proved, so each excess is a range. Without preemption, the least mean completion time lies "
-        f"between the proved bound of {time} and that of optimal. A larger --time-limit may narrow the range."
+        f"between the proved bound of {time} and that of optimal",
+        command="a larger --time-limit may narrow the range",
+        python="a larger time_limit may narrow the range",
     )

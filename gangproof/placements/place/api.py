@@ -58,7 +58,7 @@ def _with_objective_named(caveat: Caveat, objectives: Sequence[str]) -> Caveat:
         if Feature(caveat.subject) in features:
             earlier = without_resource(decisive(objectives or DEFAULT))
             names = (name, *earlier) if name == "priority" else (*earlier, name)
-            text = f"the objectives leave out the {caveat.subject}: use `--objective {','.join(names)}`"
+            text = f"the objectives leave out the {caveat.subject}: use the objectives `{','.join(names)}`"
             return replace(caveat, text=text)
     return caveat
 

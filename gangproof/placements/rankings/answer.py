@@ -7,7 +7,7 @@ from fractions import Fraction
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.document import Block, Code, Details, Figure, Lines, Section, Table
+from gangproof.output.document import Block, Code, Figure, Hint, Lines, Medium, Only, Section, Table
 from gangproof.output.json_views import View, each
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.losses import nothing_placed_hint
@@ -36,9 +36,8 @@ def ranking_document(ranking: Ranking, *, verbose: bool = False) -> Iterator[Blo
     if command := _worst_command(ranking):
         yield Section(_WORST_INPUTS, [Code(command)])
     caveats = doubts_first(ranking.caveats)
-    yield Lines(shown := caveat_paragraphs(caveats, None if verbose else _SHOWN_CAVEATS))
-    if shown != (every := caveat_paragraphs(caveats, None)):
-        yield Details("Every caveat", lambda: every)
+    yield Only(Medium.TERMINAL, [Lines(caveat_paragraphs(caveats, None if verbose else _SHOWN_CAVEATS))])
+    yield Only(~Medium.TERMINAL, [Lines(caveat_paragraphs(caveats, None))])
     yield release_line(ranking.release)
 
 
@@ -127,15 +126,17 @@ def _share(value: Fraction | None) -> str:
     return "-" if value is None else percent(value).removesuffix(" %").rjust(len("100.0"))
 
 
-def _scope(ranking: Ranking, *, verbose: bool = False) -> str:
+def _scope(ranking: Ranking, *, verbose: bool = False) -> Hint:
     """Return what was measured, and what was not."""
     hidden = 0 if verbose else len(ranking.policies) - len(shown_policies(ranking))
-    more = f"; --verbose adds {counted(hidden, 'tied variant')} of +pack" if hidden else ""
-    return (
+    variants = f"{counted(hidden, 'tied variant')} of +pack"
+    return Hint(
         f"{counted(ranking.samples, 'random workload')} of your {counted(ranking.shapes, 'job shape')}, seed "
         f"{ranking.seed}. Each is one burst onto your {counted(len(ranking.snapshot.nodes), 'idle node')}, and fills "
-        f"{percent(ranking.fill)} of the {resource_noun(ranking.resource)} on average. Equal ranks cannot be told "
-        f"apart{more}. For throughput and waiting times, use `simulate`."
+        f"{percent(ranking.fill)} of the {resource_noun(ranking.resource)} on average. For throughput and waiting "
+        "times, use `simulate`. Equal ranks cannot be told apart",
+        command=f"--verbose adds {variants}" if hidden else "",
+        python=f"the rows also have {variants}" if hidden else "",
     )
 
 

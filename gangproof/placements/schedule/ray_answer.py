@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Final, Literal
 
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Headline, Table
+from gangproof.output.document import Block, Headline, Hint, Table
 from gangproof.placements.wording.placement import caveat_list, release_line
 from gangproof.systems.releases import Release
 from reference.cluster import Caveat
@@ -73,7 +73,7 @@ class Autoscaled(Answer):
         yield Table(("terminated", "type", "because"), gone, may_be_cut=True)
         if infeasible := list(_infeasible(reply)):
             yield Table(("infeasible", "demand"), infeasible, may_be_cut=True)
-            yield "To see why, run gangproof explain-pending."
+            yield Hint(command="To see why, run gangproof explain-pending", python="To see why, call explain_pending")
         yield caveat_list(self.caveats)
         yield release_line(self.release)
 

@@ -7,7 +7,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from gangproof.inputs.about import DESIGN_POLICY
-from gangproof.output.document import Block, Figure, Headline, Lines, Table
+from gangproof.output.document import Block, Figure, Headline, Hint, Lines, Table
 from gangproof.output.text import counted, percent
 from gangproof.placements.wording.placement import (
     caveat_list,
@@ -72,24 +72,27 @@ def _outcome(result: Simulated) -> Iterator[Block]:
     yield Headline(unknown_text(result.doubts) + head)
     yield ", ".join(others)
     if m.killed:
-        yield _killed_text(result)
+        yield from _killed(result)
     if result.has_drawn_ties:
-        yield f"{run.policy} breaks ties at random, and this is one draw. Several seeds give a mean."
+        yield Hint(
+            f"{run.policy} breaks ties at random, and this is one draw",
+            command="--seeds 10 gives a mean",
+            python="compare_over_time(..., seeds=10) gives a mean",
+        )
     if result.completion_bound is not None:
-        yield _bound_text(result.completion_bound, result.gap)
+        yield _bound(result.completion_bound, result.gap)
 
 
-def _killed_text(result: Simulated) -> str:
+def _killed(result: Simulated) -> Iterator[Block]:
     killed = [job for job in result.run.jobs if job.state is JobState.KILLED]
     # A job keeps only the text of its reason.
     timeouts = sum("placeholder timeout" in job.reason or "ReservationTimeout" in job.reason for job in killed)
     if not timeouts:
-        return f"{killed[0].name} was killed: {killed[0].reason}."
-    gentler = "--policy yunikorn-current, where Soft gangs go on" if result.policy == DESIGN_POLICY else "Soft gangs"
-    return (
-        f"YuniKorn killed {counted(timeouts, 'gang')} that had only some pods reserved at the placeholder timeout. "
-        f"Try {gentler}, or --policy first-fit, which has no timeout."
-    )
+        yield f"{killed[0].name} was killed: {killed[0].reason}."
+        return
+    yield f"YuniKorn killed {counted(timeouts, 'gang')} that had only some pods reserved at the placeholder timeout."
+    gentler = "the policy yunikorn-current, where Soft gangs go on" if result.policy == DESIGN_POLICY else "Soft gangs"
+    yield f"Try {gentler}, or the policy first-fit, which has no timeout."
 
 
 def _metrics_table(m: Metrics, system: str) -> Table:
@@ -117,13 +120,14 @@ def _metrics_table(m: Metrics, system: str) -> Table:
     return Table(["metric", "value"], rows)
 
 
-def _bound_text(bound: Fraction, gap: Fraction | None) -> str:
+def _bound(bound: Fraction, gap: Fraction | None) -> Block:
     if not gap:
         return f"OPTIMAL: no schedule without preemption has a mean completion time below {span(bound)}."
-    return (
+    return Hint(
         f"FEASIBLE: the mean completion time is 0 to {percent(gap)} above the optimum, "
-        f"which is proved to be at least {span(bound)}. "
-        "A larger --time-limit may improve both."
+        f"which is proved to be at least {span(bound)}",
+        command="a larger --time-limit may improve both",
+        python="a larger time_limit may improve both",
     )
 
 

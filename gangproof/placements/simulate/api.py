@@ -550,7 +550,7 @@ def _without_waiting(cluster: Cluster) -> Cluster:
 def _assumptions(start: SnapshotRun, policy: Policy, given: SettingsFile) -> Iterator[Caveat]:
     if start.jobs:
         text = f"the input has no durations, so they are drawn with a mean of {given.generator.duration_ms // 1000} s"
-        yield Caveat("durations", f"{text} (generator.duration_ms in --settings)")
+        yield Caveat("durations", f"{text} (the setting generator.duration_ms)")
     if start.held:
         yield Caveat("on hold", f"not counted as jobs: {sample(list(start.held), 3)}")
     if start.staying:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from gangproof.output.document import Block, Labelled, Lines, Table
+from gangproof.output.document import Block, Hint, Labelled, Lines, Table
 from gangproof.output.text import MAX_ROWS, NO_BREAK, WIDTH, counted
 from gangproof.placements.wording.amounts import show_resources
 from gangproof.systems.releases import Release
@@ -103,7 +103,7 @@ def caveat_list(caveats: Sequence[Caveat], limit: int | None = None) -> Lines:
     """Return one paragraph for each caveat. With a ``limit``, those that can change an answer come first."""
     lines = caveat_lines(doubts_first(caveats) if limit else caveats)
     left = len(lines) - (limit := limit or MAX_ROWS)
-    rest = [f"... and {counted(left, 'more caveat')}; --json lists all"] if left > 0 else []
+    rest = [Hint(f"... and {counted(left, 'more caveat')}", command="--json lists all")] if left > 0 else []
     return Lines([*map(one_line, lines[:limit]), *rest])
 
 

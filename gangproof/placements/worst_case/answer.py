@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Table
+from gangproof.output.document import Block, Hint, Table
 from gangproof.output.json_views import At, View
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.regrets import weight_text
@@ -30,7 +30,7 @@ def worst_case_document(result: WorstCase) -> Iterator[Block]:
     yield caveat_list(result.caveats)
 
 
-def _sentences(result: WorstCase) -> Iterator[str]:
+def _sentences(result: WorstCase) -> Iterator[Block]:
     """Yield the worst loss beside the mean, and what the search does not show."""
     gangs = counted(len(result.cluster.applications), "gang")
     if result.loss:
@@ -49,7 +49,11 @@ def _sentences(result: WorstCase) -> Iterator[str]:
         gangs = f"all {resource_noun(result.resource)}" if result.resource else "every gang"
         yield f"{result.policy} admits {gangs} in all workloads that were tried."
     if result.tie_seed is not None:
-        yield f"Ties between nodes fall at random. To repeat this loss, add --option tie_seed={result.tie_seed}."
+        yield Hint(
+            f"Ties between nodes fall at random, and this loss has tie_seed={result.tie_seed}",
+            command=f"to repeat it, add --option tie_seed={result.tie_seed}",
+            python=f"to repeat it, pass options={{'tie_seed': {result.tie_seed}}}",
+        )
     ending = ", when the time limit ended it" if result.is_out_of_time else ""
     tried = counted(result.steps, "workload")
     yield f"The search tried {tried} with seed {result.seed}{ending}. A worse one may exist."

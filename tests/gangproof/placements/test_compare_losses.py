@@ -8,6 +8,7 @@ import pytest
 
 import gangproof as gp
 from gangproof.placements.compare.answer.gap import gap_text
+from gangproof.placements.figures.key import Key
 from gangproof.placements.figures.placements import nodes as draw_nodes
 from gangproof.placements.wording.witness import free, merged_rows, whole_request
 from gangproof.runtime.errors import UsageError
@@ -311,7 +312,7 @@ def test_a_large_picture_has_the_nodes_that_differ_and_no_cordoned_gpus_as_idle(
         )
         for side, node in (("left", "n00"), ("right", "n17"))
     }
-    picture = draw_nodes(cluster, sides, marked={"moved"})
+    picture = draw_nodes(cluster, sides, key=Key.of(cluster, ["moved"]))
     assert [node.name for node in cluster.nodes if node.name in picture] == ["n00", "n17"]
     assert "136 GPUs idle" in picture
     assert "8 of 8 *" in picture

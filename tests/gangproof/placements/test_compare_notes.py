@@ -48,7 +48,7 @@ def test_a_rule_that_is_dropped_for_all_is_in_the_answer():
 
 def test_the_suggested_option_keeps_the_rule():
     (rule,) = gp.compare(WIDE, idle, options={"features": "elastic"}, witness=False).dropped_rules
-    (features,) = re.findall(r"--option features=([\w,]+)", rule.text)
+    (features,) = re.findall(r"features=([\w,]+)", rule.text)
     assert features == "topology,elastic"
     result = gp.compare(WIDE, idle, options={"features": features}, witness=False)
     assert (result.dropped_rules, result.comparison.solution.objective.weight) == ((), 1)
@@ -67,7 +67,7 @@ def test_over_time_each_policy_drops_its_own_rules():
     result = gp.compare_over_time(two_racks(gang("g", 2, topology=RACK)), ["first-fit", "kubernetes", idle])
     rows = gp.to_json(result)["policies"]
     assert [[each["feature"] for each in row["dropped_rules"]] for row in rows] == [["topology"], [], ["topology"]]
-    assert sum("--option features=topology" in each for each in notes(result)) == 1
+    assert sum("features=topology" in str(note) for note in notes(result)) == 1
 
 
 def test_only_gangs_that_do_not_fit_alone_are_unplaceable():
@@ -111,7 +111,7 @@ def test_a_witness_search_without_time_is_not_called_a_search():
     found = result.comparison
     witness, note = _witness(result.cluster, result.policies, found.policies, found.solution, 0, 0, result.objectives)
     assert witness is None
-    assert "--time-limit" in note
+    assert "time limit" in note
 
 
 def test_a_percent_sign_stays_with_its_number():

@@ -12,6 +12,7 @@ from gangproof.placements.compare.answer.table import placement_table
 from reference.cluster import Caveat, RunningPod
 from reference.manifests import to_native
 from solver_placement.comparison import yardstick
+from tests.helpers.paths import ROOT
 
 QUEUES = gp.QueueTree(gp.Queue("root", children=(gp.Queue("root.a"),)))
 
@@ -81,3 +82,13 @@ def test_the_view_has_the_three_parts_and_says_why_a_picture_has_fewer_gangs():
     page = gp.compare(cluster, "kubernetes", witness=False)._repr_mimebundle_()["text/html"]
     assert re.findall("<b>(.*?):</b>", page)[:3] == ["What is lost", "Why", "What to change"]
     assert "lacks 2 gangs" in page
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("example", ["greedy-loses", "stranded-gpus"])
+def test_only_a_terminal_names_options(example):
+    result = gp.compare(ROOT / "examples" / example)
+    assert "--policy" in str(result)
+    assert "policies=" in result._repr_mimebundle_()["text/plain"]
+    for text in (result.markdown(), result._repr_mimebundle_()["text/plain"]):
+        assert not re.findall(r"(?<![\w-])--[a-z]+", text)

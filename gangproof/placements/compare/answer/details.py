@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof.output.document import Block, Bullets, Details, Lines, Table
 from gangproof.output.text import counted
-from gangproof.placements.compare.answer.gap import bound_text
+from gangproof.placements.compare.answer.gap import bound_text, objectives_text
 from gangproof.placements.compare.answer.losses import loss_lines
 from gangproof.placements.compare.answer.metrics import metrics_tables
 from gangproof.placements.compare.answer.moves import plan_details
+from gangproof.placements.compare.answer.pictures import key_of, repacked_name
 from gangproof.placements.compare.answer.questions import explained_policies
 from gangproof.placements.compare.answer.regrets import adds_to_losses, phase_noun, regret_lines
 from gangproof.placements.compare.answer.table import loss_table, objective_table, optima
@@ -22,7 +23,6 @@ from gangproof.placements.wording.witness import free, left_out, merged_rows, wh
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.requeues import moves_by_job
-from solver_placement.objectives.amount import without_resource
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import ComparisonReport
@@ -40,8 +40,8 @@ def details(report: ComparisonReport, *, verbose: bool) -> Iterator[Block]:
     first = report.comparison.policies[0]
     parts: dict[str, Callable[[], Iterable[Block]]] = {
         "The pods to move, and the commands": lambda: _all_moves(report),
-        "Every measure, and the bounds": lambda: _measures(report, with_times=verbose),
-        "Allocation and fairness": lambda: metrics_tables(report.comparison, report.snapshot.system),
+        "Every measure, and the bounds": lambda: _measures(report, is_view=not verbose),
+        "Allocation and fairness": lambda: metrics_tables(report),
         "The smallest input on which a policy falls short": lambda: _smallest_case(report),
         "Incomplete gangs": lambda: incomplete_gangs(report.snapshot, first.placement),
     }
@@ -49,18 +49,19 @@ def details(report: ComparisonReport, *, verbose: bool) -> Iterator[Block]:
         yield from blocks() if verbose else [Details(summary, blocks)]
 
 
-def _measures(report: ComparisonReport, *, with_times: bool) -> Iterator[Block]:
+def _measures(report: ComparisonReport, *, is_view: bool) -> Iterator[Block]:
     if len(report.comparison.policies) > 1:
         yield loss_table(report)
     for result in explained_policies(report):
         cluster = report.clusters.get(result.name, report.cluster)
-        yield Lines(list(loss_lines(result, cluster)))
+        lines = loss_lines(result, cluster)
+        yield Lines([Bullets([line.removeprefix("- ")]) if line.startswith("- ") else line for line in lines])
         if adds_to_losses(result):
             heading, *regrets = regret_lines(result, cluster)
             yield Lines([heading, Bullets(regrets)])
     yield objective_table(report)
     yield f"{WEIGHT} {GAP}"
-    yield Lines(list(_solver_sentences(report, with_times=with_times)))
+    yield Lines(list(_solver_sentences(report, is_view=is_view)))
     yield _unplaceable_table(report)
 
 
@@ -100,8 +101,9 @@ def _unplaceable_table(report: ComparisonReport) -> Table:
     return Table(["does not fit even alone", "cause"], rows, may_be_cut=True)
 
 
-def _solver_sentences(report: ComparisonReport, *, with_times: bool) -> Iterator[str]:
+def _solver_sentences(report: ComparisonReport, *, is_view: bool) -> Iterator[str]:
     """Yield how each policy stands against the bound, and what the solver has proved."""
+    with_times = not is_view
     comparison = report.comparison
     for result in comparison.policies:
         yield bound_text(result) + f" It ran for {result.seconds:.2f} s." * with_times
@@ -119,7 +121,7 @@ def _solver_sentences(report: ComparisonReport, *, with_times: bool) -> Iterator
             count = counted(len(plan.moves), "move")
             yield f"If pods could be put on any node, {count} would make room for {series(plan.gangs, 3)} ({proof})."
     if moves := comparison.moves:
-        option = f"`--objective {','.join(without_resource(moves.objectives))}`"
+        option = objectives_text(moves.objectives, is_view=is_view)
         if moves.gangs:
             yield f"With {option}, the optimum moves {counted(moves.pods, 'pod')} and adds {series(moves.gangs, 3)}."
         else:
@@ -147,7 +149,7 @@ def _smallest_case(report: ComparisonReport) -> Iterator[Block]:
     if limits := [(queue.name, show_limit(queue.maximum, system)) for queue in cluster.queues if queue.maximum]:
         yield Table(["queue", "maximum"], limits)
     placements = {witness.policy: witness.placement, "optimal": witness.solution.placement}
-    yield node_figure(cluster, placements)
+    yield node_figure(cluster, placements, key=key_of(report).for_part(cluster))
     yield folded_nodes(placements)
 
 
@@ -162,10 +164,3 @@ def new_pods(report: ComparisonReport, result: PolicyResult) -> Block:
         placements[f"with {counted(len(moved.moves), 'move')}"] = moved
     table = node_table(placements)
     return table if table.rows else f"Neither {result.name} nor the optimum places a pod."
-
-
-def repacked_name(result: PolicyResult) -> str:
-    """Name the better packing. One that ends at a gang's turn lacks the later gangs, so its name says that."""
-    losses = result.losses
-    assert losses
-    return "better packing" if losses.packing.gangs else f"better packing, up to {losses.passed_over[0]}"

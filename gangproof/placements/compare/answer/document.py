@@ -93,22 +93,24 @@ def _screen(
         yield Headline(headline(report))
     said = []
     picture: list[Block] = []
-    for results, finding in distinct_answers(report, brief=brief_answer, lists_moves=caveats is None):
+    answers = distinct_answers(report, brief=brief_answer, lists_moves=caveats is None, is_view=is_view)
+    for results, finding in answers:
         said += finding.lost + finding.why
         names = series([row_name(report, result) for result in results], 4)
         title = [Heading(names) if is_view else names] if policies > 1 else []
         yield Lines([*title, *finding.blocks()])
         if is_view and not picture:
-            yield from (picture := picture_of_loss(report, results[0]))
+            picture = picture_of_loss(report, results[0], finding.decision)
+            yield from picture
     yield with_equal_rows_merged(placement_table(report), policies)
     yield Details("How to read the table", lambda: [_COLUMNS, WEIGHT if has_weights(report) else "", GAP])
-    footnotes = [optimum_remark(report)]
-    footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said))]
+    footnotes = [optimum_remark(report, is_view=is_view)]
+    footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]
     footnotes += caveat_paragraphs(shown_caveats(report), caveats)
     yield Lines([*footnotes, release_line(report.release)])
     if policies > MAX_EXPLAINED_POLICIES:
         yield picture_of_gaps(report)
     if picture:
         yield Details("The best placement in any order", lambda: picture_of_optima(report))
-    elif is_view:  # it marks the regrets, which are slow to find on a large cluster
+    elif is_view:
         yield from picture_of_optima(report)

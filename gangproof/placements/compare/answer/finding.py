@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import shlex
 import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from gangproof.output.document import Block, Bullets, Code, Labelled
+from gangproof.output.document import Block, Bullets, Code, Labelled, Medium, Only
 from gangproof.output.text import WIDTH
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Cluster
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.regrets import Regret
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import Compared
@@ -34,9 +36,12 @@ class Finding:
     lost: list[str] = field(default_factory=list)
     why: list[str] = field(default_factory=list)
     changes: list[Change] = field(default_factory=list)
+    decision: Regret | None = None
+    """The decision that ``why`` blames."""
 
     def __add__(self, other: Finding) -> Finding:
-        return Finding(self.lost + other.lost, self.why + other.why, self.changes + other.changes)
+        decision = self.decision or other.decision
+        return Finding(self.lost + other.lost, self.why + other.why, self.changes + other.changes, decision)
 
     def sections(self) -> Iterator[tuple[str, list[Change]]]:
         """Yield each heading with its paragraphs."""
@@ -54,7 +59,9 @@ class Finding:
                 yield Labelled(heading, "")
             for text, option in paragraphs:
                 yield Bullets([text]) if is_list else Labelled(heading, text)
-                yield _to_copy(option)
+                if option:
+                    yield Only(Medium.TERMINAL, [_to_copy(option)])
+                    yield Only(Medium.NOTEBOOK, [_as_argument(option)])
 
 
 def _to_copy(option: str) -> Code:
@@ -62,6 +69,11 @@ def _to_copy(option: str) -> Code:
     if len(_OPTION_INDENT + option) > WIDTH:
         option = option.replace(" --policy ", "\n--policy ")
     return Code(textwrap.indent(option, _OPTION_INDENT))
+
+
+def _as_argument(option: str) -> Code:
+    policies = [word for word in shlex.split(option) if word != "--policy"]
+    return Code(f"{_OPTION_INDENT}policies={policies!r}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +85,13 @@ class Subject:
     brief: bool = False
     lists_moves: bool = False
     """Whether the moves and their commands are shown too."""
+    is_view: bool = False
+    """Whether the reader has a page, a notebook or a comment, and so no command line."""
+
+    @property
+    def time_limit(self) -> str:
+        """What the reader calls the time limit."""
+        return "the time limit" if self.is_view else "--time-limit"
 
     @property
     def cluster(self) -> Cluster:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from fractions import Fraction
 from typing import Final, TypedDict
 
@@ -114,20 +114,21 @@ def untried_ties_text(result: PolicyResult) -> str:
     return "Ties between nodes fall at random, and no other outcome was tried."
 
 
-def preference_losses(result: PolicyResult) -> Iterator[str]:
+def preference_losses(result: PolicyResult, *, is_view: bool = False) -> Iterator[str]:
     """Yield a sentence on each stated preference in which the policy loses."""
     for preference in result.preferences:
         if loss := _preference_loss(preference):
-            yield f"{_opening(preference)}: with {_option(preference)}, {loss}."
+            yield f"{_opening(preference)}: with {objectives_text(preference.objectives, is_view=is_view)}, {loss}."
 
 
-def open_preferences(result: PolicyResult) -> Iterator[str]:
+def open_preferences(result: PolicyResult, *, is_view: bool = False) -> Iterator[str]:
     """Yield a sentence on each stated preference in which the policy may lose."""
     for preference in result.preferences:
         standing = preference.standing
         is_skipped = standing is None and (preference.objectives[-1] == "topology" or not result.gap)
         if (is_skipped or (standing and not standing.proven)) and not _preference_loss(preference):
-            yield f"{_opening(preference)}; to measure that, use {_option(preference)}."
+            objectives = objectives_text(preference.objectives, is_view=is_view)
+            yield f"{_opening(preference)}; to measure that, use {objectives}."
 
 
 def _preference_loss(preference: Preference) -> str:
@@ -144,8 +145,10 @@ def _opening(preference: Preference) -> str:
     return f"The input also states {_PREFERENCES[preference.objectives[-1]]}"
 
 
-def _option(preference: Preference) -> str:
-    return f"`--objective {','.join(without_resource(preference.objectives))}`"
+def objectives_text(objectives: Sequence[str], *, is_view: bool) -> str:
+    """Name objectives, in a terminal as the option that sets them."""
+    names = ",".join(without_resource(objectives))
+    return f"the objectives `{names}`" if is_view else f"`--objective {names}`"
 
 
 def _figures(phase: Phase) -> str:

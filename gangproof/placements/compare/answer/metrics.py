@@ -2,19 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Table
 from gangproof.output.text import percent
 from reference.cluster import PODS
 from reference.cluster.amounts import resource_name
-from reference.placement_metrics import PlacementMetrics
-from solver_placement.comparison.compare import Comparison
+from reference.placement_metrics import PlacementMetrics, idle_resources
+from reference.validate.evictions import after_evictions
+from solver_placement.comparison.scarce_resource import GPU, amount_of
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import ComparisonReport
 
 
-def metrics_tables(comparison: Comparison, system: str) -> Iterator[Table]:
+def metrics_tables(report: ComparisonReport) -> Iterator[Table]:
     """Yield the allocation, fairness, and idle and fragmented GPUs of each placement."""
+    comparison, system = report.comparison, report.snapshot.system
     rows = [(p.name, p.metrics) for p in comparison.policies if p.metrics is not None]
     rows.append(("optimal", comparison.shown_metrics))
     names = comparison.shown_metrics.allocation
@@ -25,8 +31,22 @@ def metrics_tables(comparison: Comparison, system: str) -> Iterator[Table]:
         cells = [(name, *(percent(metrics.allocation[t]) for t in some), _jain(metrics)) for name, metrics in rows]
         yield Table(["allocated", *(resource_name(t, system) for t in some), "Jain's index"], cells)
     if any(metrics.idle_gpu for _, metrics in rows):
-        cells = [(name, _gpu(metrics.idle_gpu), _gpu(metrics.fragmentation)) for name, metrics in rows]
-        yield Table(["GPUs", "idle", "fragmented (FGD)"], cells)
+        yield _gpu_table(report, rows)
+
+
+def _gpu_table(report: ComparisonReport, rows: Sequence[tuple[str, PlacementMetrics]]) -> Table:
+    """As everywhere in the answer, a GPU is idle only if a waiting gang may use its node, and no pod holds it."""
+    comparison = report.comparison
+    idle = {result.name: amount_of(GPU, result.idle) for result in comparison.policies}
+    best = comparison.shown_solution.placement
+    cluster = report.clusters.get(comparison.policies[0].name, report.cluster)
+    idle["optimal"] = amount_of(GPU, idle_resources(after_evictions(cluster, best), best))
+    unusable = {name: (metrics.idle_gpu or 0) - idle[name] for name, metrics in rows}
+    if not any(unusable.values()):
+        cells = [(name, _gpu(idle[name]), _gpu(metrics.fragmentation)) for name, metrics in rows]
+        return Table(["GPUs", "idle", "fragmented (FGD)"], cells)
+    wider = [(name, _gpu(idle[name]), _gpu(unusable[name]), _gpu(metrics.fragmentation)) for name, metrics in rows]
+    return Table(["GPUs", "idle", "unusable", "fragmented (FGD), of both"], wider)
 
 
 def _jain(metrics: PlacementMetrics) -> str:

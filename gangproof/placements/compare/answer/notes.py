@@ -32,12 +32,12 @@ class Note(NamedTuple):
     brief: str
 
 
-def notes(compared: Compared, said: str) -> list[Note]:
+def notes(compared: Compared, said: str, *, is_view: bool = False) -> list[Note]:
     """Return each note once, without those that the answers have ``said``."""
     found = [Note(rule.text, f"Every row ignores or simplifies {_subject(rule)}.") for rule in compared.dropped_rules]
     for result in compared.comparison.policies:
         prefix = f"{result.name}: " if len(compared.comparison.policies) > 1 else ""
-        own = (note for note in _of_policy(Subject(compared, result)) if note.text not in said)
+        own = (note for note in _of_policy(Subject(compared, result, is_view=is_view)) if note.text not in said)
         found += [Note(prefix + note.text, prefix + note.brief) for note in own]
     return found
 
@@ -57,8 +57,8 @@ def _of_policy(subject: Subject) -> Iterator[Note]:
     elif text := untried_ties_text(result):
         yield Note(text, "Ties between nodes fall at random, and not every outcome was tried.")
     names = series(preference.objectives[-1] for preference in result.preferences)
-    for sentences in (list(preference_losses(result)), list(open_preferences(result))):
-        if sentences:
+    for sentences_of in (preference_losses, open_preferences):
+        if sentences := list(sentences_of(result, is_view=subject.is_view)):
             yield Note(" ".join(sentences), f"The input also states what the objective ignores: {names}.")
     if (losses := result.losses) and losses.is_order_assumed and losses.passed_over:
         text = f"A gang's turn follows {losses.order}."
@@ -81,7 +81,8 @@ def _unproved(subject: Subject) -> Iterator[Note]:
         clauses.append(f"up to {counted(len(losses.undecided), 'more gang')} may have been passed over")
         questions.append("the gangs passed over")
     if clauses:
-        yield Note(*(f"Not proved: {text}. Raise --time-limit." for text in ("; ".join(clauses), series(questions))))
+        advice = f"Raise {subject.time_limit}."
+        yield Note(f"Not proved: {'; '.join(clauses)}. {advice}", f"Not proved: {series(questions)}. {advice}")
 
 
 def shown_caveats(report: ComparisonReport) -> list[Caveat]:

@@ -73,11 +73,13 @@ def _outcome(result: PolicyResult, *, is_varied: bool) -> tuple[int, str, str]:
     return 8, "lose", "nothing by packing or by order" + ", after a timeout" * bool(result.after_timeouts)
 
 
-def distinct_answers(compared: Compared, *, brief: bool, lists_moves: bool) -> list[tuple[list[PolicyResult], Finding]]:
+def distinct_answers(
+    compared: Compared, *, brief: bool, lists_moves: bool, is_view: bool = False
+) -> list[tuple[list[PolicyResult], Finding]]:
     """Return the first few losses, each with the policies that have it."""
     by_loss: dict[tuple[str, ...], list[tuple[PolicyResult, Finding]]] = {}
     for result in worth_an_answer(compared):
-        finding = answer(Subject(compared, result, brief, lists_moves))
+        finding = answer(Subject(compared, result, brief, lists_moves, is_view))
         by_loss.setdefault(tuple(finding.lost), []).append((result, finding))
     shown = list(by_loss.values())[:MAX_EXPLAINED_POLICIES]
     return [([result for result, _ in alike], _merged(alike, is_whole=lists_moves)) for alike in shown]
@@ -92,7 +94,7 @@ def _merged(alike: Sequence[tuple[PolicyResult, Finding]], *, is_whole: bool) ->
     changes = list(_merged_changes(alike))
     if not is_whole and (more := changes[_MAX_CHANGES:]):
         changes[_MAX_CHANGES:] = [Change(f"--verbose has {counted(len(more), 'more change')}.")]
-    return Finding(finding.lost, why, changes)
+    return Finding(finding.lost, why, changes, finding.decision)
 
 
 def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[Change]:

@@ -64,7 +64,7 @@ def _of_placement(subject: Subject) -> Finding:
     result = subject.result
     if (losses := result.losses) is None:
         if result.is_cut_short:
-            return Finding(["That is not known, because the time ran out; raise --time-limit."])
+            return Finding([f"That is not known, because the time ran out; raise {subject.time_limit}."])
         return Finding([f"That is not known, because the placement of {result.name} failed validation."])
     found = stranded_finding(subject, result.stranding) if result.stranding else Finding()
     if losses.has_loss:
@@ -83,7 +83,7 @@ def _of_placement(subject: Subject) -> Finding:
         lost = f"Nothing if ties between nodes are broken {subject.tie_rule}, but {result.name} breaks them at random."
         return Finding([lost], [tie_loss])
     if result.is_cut_short:
-        return Finding(["No loss was found, but running pods may fragment the nodes; raise --time-limit."])
+        return Finding([f"No loss was found, but running pods may fragment the nodes; raise {subject.time_limit}."])
     return _without_lost_gangs(subject, losses)
 
 
@@ -104,8 +104,10 @@ def _by_own_fault(subject: Subject, losses: Losses) -> Finding | None:
     why = [subject.reason(cached[0])]
     changes = [Change(_AVOID_THE_CACHE)]
     if len(cached) < len(gangs):
-        why += [decision_text(decision, gang) for gang, decision in losses.decisions.items() if gang not in cached][:1]
         changes += _setting(subject, losses)
+        for gang, decision in losses.decisions.items():
+            if gang not in cached:
+                return Finding([lost], [*why, decision_text(decision, gang)], changes, decision)
     return Finding([lost], why, changes)
 
 
@@ -135,7 +137,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
         has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
         choice = "cards or nodes" if has_cards else "nodes"
         changes = [Change(f"The choice of {choice}. {NO_SETTING}")]
-    return Finding(lost, why, changes)
+    return Finding(lost, why, changes, next(iter(losses.decisions.values()), None))
 
 
 def _by_rules(subject: Subject, losses: Losses) -> Finding:
@@ -171,7 +173,7 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
     if losses.order_price and losses.order_price.value:
         price = f"Some gangs that {result.name} starts would then have to wait."
         changes.append(Change(f"The order of the gangs, or the fair shares. {price}"))
-    return Finding([f"{lost}."], why or list(map(subject.reason, gained[:1])), changes)
+    return Finding([f"{lost}."], why or list(map(subject.reason, gained[:1])), changes, next(iter(regrets), None))
 
 
 def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
@@ -179,7 +181,11 @@ def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
     result = subject.result
     waiting = result.waiting_gangs(subject.cluster, losses.packing.resource)
     # Beside a waiting gang, its cause must come first. The notes and the table have the rest.
-    smaller_losses = [] if waiting else [*preference_losses(result), *filter(None, [extra_nodes_text(result)])]
+    smaller_losses = (
+        []
+        if waiting
+        else [*preference_losses(result, is_view=subject.is_view), *filter(None, [extra_nodes_text(result)])]
+    )
     found = Finding([_verdict(subject, losses, is_qualified=bool(smaller_losses))])
     if waiting:
         found.lost.append(f"{series(waiting, 1 if waiting[2:] else 2)} still {verb(waiting, 'wait')}.")
@@ -213,7 +219,8 @@ def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
             yield Change(requeue_text(subject, moves.moves, gangs))
             return
         room = f"{counted(moves.pods, 'move')} of running pods would make room for {subject.names(gangs)}"
-        steps = "" if subject.compared.is_of_table else " `gangproof what-if --gang NAME --moves` looks for steps."
+        can_ask = not (subject.compared.is_of_table or subject.is_view)
+        steps = " `gangproof what-if --gang NAME --moves` looks for steps." if can_ask else ""
         yield Change(f"{room}.{steps}")
 
 

@@ -34,16 +34,16 @@ def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
             sentences.append("The replay assumes that their volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
         return Change(
-            " ".join(sentences) + ("" if subject.brief else _untried(replay.untried)), _option(setting.policy)
+            " ".join(sentences) + ("" if subject.brief else _untried(subject, replay.untried)), _option(setting.policy)
         )
     if schedulers := _other_schedulers(subject):
         return Change(
             f"Pods that are in the way were placed by {series(schedulers, 2)}, so look at the settings there."
         )
     if replay.tried:
-        return Change(f"No setting helps in {_REPLAY} ({len(replay.tried)} tried).{_untried(replay.untried)}")
+        return Change(f"No setting helps in {_REPLAY} ({len(replay.tried)} tried).{_untried(subject, replay.untried)}")
     if replay.untried:
-        return Change(f"There was no time to try a setting in {_REPLAY}; raise --time-limit.")
+        return Change(f"There was no time to try a setting in {_REPLAY}; raise {subject.time_limit}.")
     if replay.started_anyway:
         gangs = f"{subject.names(replay.started_anyway)} {verb(replay.started_anyway, 'start')}"
         return Change(f"No setting is advised, because {gangs} without one in {_REPLAY}.")
@@ -71,17 +71,18 @@ def _other_schedulers(subject: Subject) -> list[str]:
 
 def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Change | None:
     """Return the best setting for the waiting gangs with all its effects, or why there is none."""
+    untried = _untried(subject, trials.untried)
     if (best := trials.best) is None:
         if trials.tried:
-            return Change(f"No placement setting helps ({len(trials.tried)} tried).{_untried(trials.untried)}")
-        return Change("There was no time to try a placement setting; raise --time-limit.") if trials.untried else None
+            return Change(f"No placement setting helps ({len(trials.tried)} tried).{untried}")
+        if trials.untried:
+            return Change(f"There was no time to try a placement setting; raise {subject.time_limit}.")
+        return None
     if best.displaced and best.gain <= 0:
-        return Change(
-            f"No placement setting is advised: the best displaces as much as it starts.{_untried(trials.untried)}"
-        )
+        return Change(f"No placement setting is advised: the best displaces as much as it starts.{untried}")
     if best.starts_fewer_gangs:
         effect = f"starts {subject.names(best.started)}, but displaces {counted(len(best.displaced), 'gang')}"
-        return Change(f"No placement setting is advised: the best {effect}.{_untried(trials.untried)}")
+        return Change(f"No placement setting is advised: the best {effect}.{untried}")
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
     opening = f"{ON_THIS_INPUT} with ties broken {subject.tie_rule}," if _rests_on_names(best) else f"{ON_THIS_INPUT},"
@@ -99,7 +100,7 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Ch
             f": {amount_text(resource, abs(best.gain))} {'less' if best.gain < 0 else 'more'}{' in all' * bool(harms)}"
         )
     sentences = [f"{opening} {effect}.", *_tie_sentences(subject, best)]
-    text = " ".join(sentences) + ("" if subject.brief else _untried(trials.untried))
+    text = " ".join(sentences) + ("" if subject.brief else untried)
     return Change(text, "" if stated == best.policy else _option(best.policy))
 
 
@@ -123,8 +124,8 @@ def _tie_sentences(subject: Subject, setting: HelpfulSetting | ReplayedSetting) 
         yield f"That depends on random ties between nodes: {subject.names(gangs)} can fare worse."
 
 
-def _untried(settings: Sequence[str]) -> str:
-    return f" Raise --time-limit to try {len(settings):,} more." if settings else ""
+def _untried(subject: Subject, settings: Sequence[str]) -> str:
+    return f" Raise {subject.time_limit} to try {len(settings):,} more." if settings else ""
 
 
 def _option(policy: str) -> str:

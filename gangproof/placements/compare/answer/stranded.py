@@ -32,6 +32,8 @@ def stranded_finding(subject: Subject, stranding: Stranding) -> Finding:
     if any(pod.application == gang and pod.name not in evicted for pod in subject.cluster.running):
         needed += " more"
     when = " at its turn" if stranding.later_gangs else ""
+    if not when and stranding.idle != amount_of(stranding.resource, subject.result.idle):
+        when = " on their nodes" if others else " on its nodes"  # the pictures count the nodes of all waiting gangs
     # Otherwise, the cause may be a rule between pods, such as an anti-affinity.
     is_fragmented = stranding.shortage or any(
         app.all_topology for app in subject.cluster.applications if app.name == gang
@@ -74,7 +76,7 @@ def _shortage_text(subject: Subject, gang: str, resource: str, shortage: Shortag
 def requeue_text(subject: Subject, moves: Sequence[Move], gangs: Sequence[str]) -> str:
     """Slurm moves a job only by requeueing all of it."""
     jobs = list(moves_by_job(subject.cluster, moves))
-    hint = " --verbose lists all." * (len(jobs) > _MAX_JOBS)
+    hint = " --verbose lists all." if len(jobs) > _MAX_JOBS and not subject.is_view else ""
     effect = f"That stops {_stopped(subject, jobs)} until {'they start' if jobs[1:] else 'it starts'} anew"
     is_unknown = any(caveat.code is CaveatCode.UNKNOWN_REQUEUE for caveat in subject.cluster.caveats)
     proviso = ", if Slurm allows that (the input does not show it)" if is_unknown else ""

@@ -124,12 +124,12 @@ def _counted_in(phase: Phase, admitted: str) -> str:
     return admitted if phase.name == "admission" else phase_noun(phase.name)
 
 
-def optimum_remark(report: ComparisonReport) -> str:
+def optimum_remark(report: ComparisonReport, *, is_view: bool = False) -> str:
     """Say why the optimum's row differs from those of the policies."""
-    return " ".join(filter(None, [_other_gangs_remark(report), _smaller_amount_remark(report)]))
+    return " ".join(filter(None, [_other_gangs_remark(report), _smaller_amount_remark(report, is_view=is_view)]))
 
 
-def _smaller_amount_remark(report: ComparisonReport) -> str:
+def _smaller_amount_remark(report: ComparisonReport, *, is_view: bool) -> str:
     """Without this, a policy that starts more GPUs than the row ``optimal`` would look like a fault."""
     if AMOUNT in report.objectives:
         return ""
@@ -138,7 +138,8 @@ def _smaller_amount_remark(report: ComparisonReport) -> str:
         placements = result.placement, report.comparison.shown_beside(result).placement
         if result.is_valid and operator.gt(*(amount_started(cluster, own, report.resource) for own in placements)):
             noun = resource_noun(report.resource)
-            return f"{result.name} starts more {noun}; for the most {noun}, use --objective {AMOUNT}."
+            objective = "the objective" if is_view else "--objective"
+            return f"{result.name} starts more {noun}; for the most {noun}, use {objective} {AMOUNT}."
     return ""
 
 
