@@ -82,7 +82,7 @@ class Naming(HelperWording):
     def helper_name(self, expr: Expr) -> str:
         """Return the name that a helper or ``let`` has given to ``expr``, or nothing."""
         if isinstance(expr, Let) and not expr.definition.is_encoding and expr.definition.stage is None:
-            return expr.definition.name
+            return expr.definition.label or expr.definition.name
         return call.code.co_name if (call := self._helpers.get(id(expr))) else ""
 
     def operands(self, expr: Op, env: Mapping[int, int]) -> list[str]:
@@ -120,7 +120,7 @@ class Naming(HelperWording):
             self.parameters.update(named)
             return ast.unparse(source), _SUM if isinstance(source, ast.BinOp) else ATOM
         if isinstance(expr, Let) and not expr.definition.is_encoding and expr.definition.stage is None:
-            return self._indexed(expr.definition.name, expr.arguments, env), ATOM
+            return self._indexed(expr.definition.label or expr.definition.name, expr.arguments, env), ATOM
         if expr is not self._defined and (call := self._helpers.get(id(expr))) is not None:
             return self._call_text(call, expr, env), ATOM
         if (cell := self._selected_cell(expr, env)) is not None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import sys
 from dataclasses import replace
 from types import FrameType
@@ -14,6 +15,7 @@ from model.language.machine.stages import begin_stage, sequential
 from model.language.python import bytecode
 from model.language.python.errors import SpecError, where
 from model.language.python.origins import current_site, note_built
+from model.language.python.source import source_of
 from model.language.terms.definitions import define
 from model.language.terms.expressions import Const, Expr, Operand, Symbol, lift
 from model.language.terms.indexing import ComputedElement, DefinedElement, Selection, bound_symbol
@@ -100,7 +102,7 @@ def let(value: Any) -> Any:
     if (site := current_site()) is not None and OPEN.recording is not None:
         site.conditions = tuple(OPEN.recording.conditions)
     definition = define(OPEN.recording.unique(name) if OPEN.recording else name, expr, is_encoding=False)
-    return replace(definition, origin=site)()
+    return replace(definition, origin=site, label=_label(sys._getframe(1), definition.name))()
 
 
 def _built(value: object) -> object:
@@ -132,7 +134,8 @@ def local(init: Operand, *, over: Any = None) -> Any:
         raise SpecError("local() cannot hold an element; mark it, as in local(False, over=Job)", where())
     assert current.machine is not None
     sorts = sorts_of(current.machine, "local()", over, 3)
-    variable = local_variable(current.unique(_assigned_name(frame) or "local"), sorts, value.type)
+    name = current.unique(_assigned_name(frame) or "local")
+    variable = local_variable(name, sorts, value.type, label=_label(frame, name))
     symbols, condition = fresh(sorts), conjunction(tuple(current.conditions))
     write(current, variable, symbols, value, binders=symbols, condition=condition, origin=current_site())
     begin_stage(current, frame, current.stage)
@@ -145,3 +148,20 @@ def _assigned_name(frame: FrameType) -> str | None:
     store = instructions[i + 1]
     is_name = store.opname in ("STORE_LOCAL", "STORE_NAME") and store.argval.isidentifier()
     return str(store.argval) if is_name else None
+
+
+def _label(frame: FrameType, name: str) -> str:
+    """Return what a reader sees in place of ``name``: ``free`` for the first call in ``free, n = local(4), local(0)``.
+
+    Only the source shows that. ``name`` itself is part of the digest, which must be the same without source.
+    """
+    source = source_of(frame.f_code)
+    call = None if source is None else source.expression(frame.f_code, frame.f_lasti)
+    if source is None or call is None or OPEN.recording is None:
+        return name
+    match source.parents[source.parents[call]]:
+        case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)) if call in values and len(values) == len(targets):
+            target = targets[values.index(call)]
+            if isinstance(target, ast.Name) and _assigned_name(frame) != target.id:
+                return OPEN.recording.unique_label(target.id)
+    return name

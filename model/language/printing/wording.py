@@ -66,7 +66,7 @@ class Wording:
                     return f"afterwards({self.text(expr.body, env)})", ATOM
                 if definition.is_encoding:
                     return self._text(expr.body, env)
-                return self._indexed(definition.name, arguments, env), ATOM
+                return self._indexed(definition.label or definition.name, arguments, env), ATOM
             case After(body=body):
                 return f"after({self.text(body, env)})", ATOM
             case Ite() if not self.is_as_released and (word := extreme(expr)):

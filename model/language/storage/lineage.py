@@ -165,6 +165,8 @@ class _ShapeWriter(NodeWriter):
         is_class = isinstance(part, enum.EnumType) and not isinstance(self._root, VariableBase)
         if (is_declared and part is not self._root) or is_class:
             return kind, {"name": fields["name"]}
+        if isinstance(part, VariableBase) and part.is_local and not part.is_generated:
+            fields["label"] = part.name  # stored files have a hash from before the two could differ
         if isinstance(part, Expr) and (meaning := part.stands_for) is not None:
             if isinstance(meaning, EnabledToward):
                 return "enabled", {"but": meaning.but, "toward": (*meaning.toward, *meaning.arguments)}

@@ -33,6 +33,8 @@ class Definition:
     updates: tuple[Update, ...] = ()
     origin: Site | None = None
     """The call of ``let`` that made it."""
+    label: str = ""
+    """The name for a reader, if that is another. Stored files do not have it."""
 
     def __call__(self, *first: Expr) -> Expr:
         """Return its value at ``first``. The remaining parameters stand for themselves."""

@@ -184,17 +184,26 @@ class Recording:
     ended: list[Symbol] = field(default_factory=list, kw_only=True)
     """The variables of the loops that have ended."""
     _names: set[str] = field(default_factory=set)
+    _labels: set[str] = field(default_factory=set, kw_only=True)
     _first_update: int = 0
     _fixed: tuple[int, int] = (0, 0)
 
     def unique(self, name: str) -> str:
         """Reserve ``name`` for a local value, with a number if the body or the machine has that name already."""
-        taken = set(self._names)
-        if self.machine is not None:
-            taken |= {each.name for each in self.machine.variables} | {each.name for each in self.machine.tables}
-        found = unused_name(name, taken)
+        found = unused_name(name, self._taken_names())
         self._names.add(found)
         return found
+
+    def unique_label(self, label: str) -> str:
+        """Like `unique`, for a text that only readers see. It changes no later name, and so no digest."""
+        found = unused_name(label, self._taken_names() | self._labels)
+        self._labels.add(found)
+        return found
+
+    def _taken_names(self) -> set[str]:
+        if self.machine is None:
+            return self._names
+        return self._names | {array.name for array in self.machine.variables} | {t.name for t in self.machine.tables}
 
     def spent_names(self) -> dict[int, str]:
         """Return the name of each variable of a loop that has ended, by identity. `checks` rejects any use of it."""

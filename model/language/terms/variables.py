@@ -306,13 +306,14 @@ class Scalar(VariableBase, Expr):
         self._write((), value)
 
 
-def local_variable(name: str, sorts: tuple[type[Sort], ...], kind: Type) -> VariableBase:
+def local_variable(name: str, sorts: tuple[type[Sort], ...], kind: Type, label: str = "") -> VariableBase:
     """Return a variable that is not part of the state. Its cells start each step with the raw value 0."""
     domain: Domain = kind.cls if isinstance(kind, EnumType) else bool if kind == BOOL else range(-LARGEST, LARGEST)
     body, OPEN.recording = OPEN.recording, None  # which may not set attributes
     try:
         variable = Variable[Any](name, sorts, domain, 0) if sorts else Scalar(name, domain, 0)
         variable.is_local = True
+        variable.label = label or name
     finally:
         OPEN.recording = body
     return variable

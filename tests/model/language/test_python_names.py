@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
-from model.language import Expr, require, when
+import gangproof
+from model.language import Expr, Machine, let, local, require, when
 from tests.helpers.model.mistakes import App, Color, Mistakes, Node, State, check_mistake, small
 
 mistakes = Mistakes()
@@ -445,3 +448,18 @@ def test_python_loops_may_change_what_they_like() -> None:
         "(mode == Color.GREEN)",
         "True",
     ]
+
+
+def test_values_that_share_a_line_keep_their_names() -> None:
+    m = Machine("pool")
+    held = m.scalar("held", range(3), init=0)
+
+    @m.action
+    def take() -> None:
+        spare, taken = local(2), local(1)
+        more, less = let(held + 1), let(held - 1)
+        require(spare < taken, more < less)
+        held.next = 1
+
+    blocked = repr(gangproof.run(m).why_not("take"))
+    assert {"spare", "taken", "more", "less"} <= set(re.findall(r"\w+", blocked))
