@@ -17,6 +17,11 @@ from pathlib import Path
 from types import FrameType
 from typing import Any, Final, NamedTuple
 
+from gangproof.runtime import assignments
+from gangproof.runtime.assignments import Assignment, Statement
+
+_SIMPLE_TYPES: Final = (bool, int, float, str, range, type(None))
+
 
 @dataclass(frozen=True, eq=False)
 class CellRun:
@@ -31,6 +36,11 @@ class CellRun:
     previous_number: int | None
     above: frozenset[str]
     """The cells that we take to be above this one."""
+    statements: list[Statement]
+    assignments: dict[str, Assignment] = field(default_factory=dict)
+    """Once it has ended, its last assignment of each name."""
+    simple_values: dict[str, object] = field(default_factory=dict)
+    """The numbers and texts that it has left in those names."""
     defined: set[str] = field(default_factory=set)
     """The global names to which it has given more than a number or a text."""
     changed: dict[object, object] = field(default_factory=dict)
@@ -53,6 +63,10 @@ class Notebook:
         self.running: CellRun | None = None
         self.latest: dict[str, CellRun] = {}
         """The latest run of each cell."""
+        self._to_python = shell.transform_cell
+        self._assignments: dict[str, Assignment] = {}
+        """The last assignment of each name, before the running cell."""
+        self._deleted: set[str] = set()
         self._numbers = itertools.count()
         self._order: list[str] = []
         self._changed_before: dict[object, object] = {}
@@ -72,6 +86,24 @@ class Notebook:
     def now(self, run: CellRun) -> CellRun:
         """Return the latest run of the cell of ``run``."""
         return run if run.cell is None else self.latest.get(run.cell, run)
+
+    def is_deleted(self, run: CellRun) -> bool:
+        """Return whether the front end has reported that the cell of ``run`` is gone."""
+        return run.cell in self._deleted
+
+    def assignments_at(self, line: int) -> dict[str, Assignment]:
+        """Return the assignment behind the value that each global name has in this line of the running cell."""
+        if self.running is None:
+            return self._assignments
+        executed = [statement for statement in self.running.statements if statement.line <= line]
+        return assignments.after(self._assignments, executed, self.running)
+
+    def simple_values_of(self, run: CellRun) -> dict[str, object]:
+        """Return the numbers and texts that ``run`` has assigned, also if it is still running."""
+        if run is not self.running:
+            return run.simple_values
+        names = {statement.name for statement in run.statements} & self.namespace.keys()
+        return {name: self.namespace[name] for name in names if type(self.namespace[name]) in _SIMPLE_TYPES}
 
     def has_run_since_top(self, run: CellRun) -> bool:
         """Return whether the cell of ``run`` has run since the last run of the top cell."""
@@ -100,6 +132,7 @@ class Notebook:
         if self.running is not None and result is not None and not result.success:
             self.running.changed.update(self._changed_before)  # the cell may have stopped before its changes
         self._note_names()
+        self._note_assignments()
         self.running = None
 
     def _begin(self) -> None:
@@ -109,6 +142,7 @@ class Notebook:
     def _add_run(self, execution: Any) -> None:
         metadata = _request_metadata()
         for deleted in metadata.get("deletedCells") or ():
+            self._deleted.add(deleted)
             if deleted in self.latest:
                 self.latest[deleted].changed.clear()
         colab = metadata.get("colab") or {}
@@ -126,10 +160,27 @@ class Notebook:
             number=next(self._numbers),
             previous_number=None if previous is None else previous.number,
             above=frozenset(itertools.takewhile(lambda other: other != cell, self._order)),
+            statements=self._statements_in(execution.info.raw_cell),
         )
         if cell is not None:
+            self._deleted.discard(cell)  # the deletion was undone
             self.latest[cell] = self.running
             self._renew_aliases(self.running)
+
+    def _statements_in(self, text: str) -> list[Statement]:
+        without_magic = re.sub(r"\A\s*%%(time|capture)\b.*\n", "", text)  # these run the rest of the cell as it is
+        try:
+            return assignments.statements_in(self._to_python(without_magic))
+        except SyntaxError:  # IPython reports it
+            return []
+
+    def _note_assignments(self) -> None:
+        run = self.running
+        if run is None:
+            return
+        self._assignments = assignments.after(self._assignments, run.statements, run)
+        run.assignments.update({statement.name: self._assignments[statement.name] for statement in run.statements})
+        run.simple_values.update(self.simple_values_of(run))
 
     def _renew_aliases(self, run: CellRun) -> None:
         """A def makes a new object in each run, but nothing shows that ``spec = repair`` has run again."""

@@ -28,8 +28,8 @@ class CellDefinition:
     """The run of another cell, whose definition the name would have if all cells ran from the top."""
 
 
-def definitions_used_by(statement: CodeType, notebook: Notebook) -> frozenset[CellDefinition]:
-    """Return those of earlier runs that the top-level ``statement`` reads, itself or through others."""
+def used_by(statement: CodeType, notebook: Notebook) -> tuple[frozenset[CellDefinition], set[str]]:
+    """Return the definitions of earlier runs, and all global names, that the top-level ``statement`` can reach."""
     namespace = notebook.namespace
     # With a magic such as %%time, the statement is a whole cell, which may not have reached its own definitions yet.
     own = {step.argval for step in bytecode.instructions(statement) if step.opname == "STORE_NAME"}
@@ -51,7 +51,7 @@ def definitions_used_by(statement: CodeType, notebook: Notebook) -> frozenset[Ce
             todo.append((definition.__name__, definition))
             if isinstance(definition, FunctionType):
                 todo += [(read, namespace[read]) for read in _globals_read(code_of(definition)) if read in namespace]
-    return frozenset(found)
+    return frozenset(found), {name for name, value in todo if namespace.get(name) is value}
 
 
 def _definitions_in(root: object, notebook: Notebook) -> Iterator[FunctionType | type]:

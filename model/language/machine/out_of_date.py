@@ -16,8 +16,8 @@ a run of A. After each of the following, D would check a machine that a new kern
 - A cell below D defines another ``has_turn``, and then B and C run again: `_hidden_definitions`.
 - A cell below C changes ``allocate`` too. Then B, that cell and C run, in this order: `_changes_out_of_order`.
 - A imports ``has_turn`` instead, and its file is edited. Running A again does not read it: `_edited_imports`.
-
-Plain values, such as a number that another cell assigns, are not followed.
+- ``has_turn`` reads ``LIMIT``, and the cell that assigns it is edited and runs again, or is deleted: `_edited_values`.
+- C is deleted. The machine still has its guard: `_deleted_changes`.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from collections.abc import Iterable, Iterator
 
 from gangproof.runtime.cells import CellRun, Notebook, current_notebook
 from model.language.machine.edited_files import Scopes, edited_files
+from model.language.machine.edited_values import first_outdated
 from model.language.machine.provenance import Contribution, Provenance, keys_of, names_of
 
 
@@ -59,11 +60,13 @@ def out_of_date(provenance: Provenance, scopes: Scopes = ()) -> OutOfDate | None
         return None
     findings = itertools.chain(
         _edited_imports(provenance, scopes, notebook),
+        _deleted_changes(provenance, notebook),
         _leftovers(provenance, notebook),
         _earlier_definitions(provenance, notebook, only_edited=True),
         _hidden_definitions(provenance),
         _lost_changes(provenance, notebook),
         _changes_out_of_order(provenance, notebook),
+        _edited_values(provenance, notebook),
     )
     return next(findings, None)
 
@@ -113,6 +116,28 @@ def _edited_imports(provenance: Provenance, scopes: Scopes, notebook: Notebook) 
     for file in edited_files(scopes, built, notebook):
         advice = f"restart the kernel, because {file.name} has changed since its import"
         yield OutOfDate.of(f"The machine was built from an earlier version of {file}", advice)
+
+
+def _deleted_changes(provenance: Provenance, notebook: Notebook) -> Iterator[OutOfDate]:
+    for contribution in provenance.contributions:
+        may_be_cached = contribution.part is None and not contribution.is_direct
+        if notebook.is_deleted(contribution.run) and not may_be_cached:
+            cause = f"{contribution.run.label} is deleted, but the machine still has this: {contribution.description}"
+            yield OutOfDate.of(cause, "run all cells")
+
+
+def _edited_values(provenance: Provenance, notebook: Notebook) -> Iterator[OutOfDate]:
+    used = (assignment for contribution in provenance.contributions for assignment in contribution.assignments)
+    outdated = first_outdated(used, notebook)
+    if outdated is None:
+        return
+    name, now = outdated.statement.name, notebook.now(outdated.run)
+    if notebook.is_deleted(now) or all(statement.name != name for statement in now.statements):
+        cause = f"The machine uses {name} from {outdated.run.label}, which is deleted or no longer defines it"
+        yield OutOfDate.of(cause, f"run a cell that defines {name}, and the cells below it, or restart the kernel")
+    else:
+        cause = f"{now.label} has changed {name}, but the machine was built with its earlier value"
+        yield OutOfDate.of(cause, f"run {now.label} and the cells below it again")
 
 
 def _leftovers(provenance: Provenance, notebook: Notebook) -> Iterator[OutOfDate]:

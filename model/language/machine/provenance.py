@@ -9,9 +9,10 @@ import itertools
 from dataclasses import dataclass
 from types import FrameType
 
+from gangproof.runtime.assignments import Assignment
 from gangproof.runtime.cells import CellRun, Notebook, current_notebook
 from gangproof.runtime.imports import Moment
-from model.language.machine.cell_definitions import CellDefinition, definitions_used_by
+from model.language.machine.cell_definitions import CellDefinition, used_by
 from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location
 from model.language.terms.environments import Directory, spec_frames
@@ -29,6 +30,8 @@ class Contribution:
     at: Location
     definitions: frozenset[CellDefinition]
     """The notebook's functions and classes that it may have used."""
+    assignments: tuple[Assignment, ...]
+    """The statements that have given their values to the global names that it may have read."""
     is_direct: bool
     """Whether the notebook's own code has made it, and not a spec in a file that the notebook has called."""
     is_top_level: bool
@@ -62,15 +65,19 @@ class Provenance:
             elif not is_direct:
                 return self  # the creation stands for all that a spec in a file declares
         caller = next(frame for frame in frames if frame.f_globals is notebook.namespace)
+        top_level = frames[-1]
+        definitions, names = used_by(top_level.f_code, notebook)
+        assignments = notebook.assignments_at(top_level.f_lineno)
         contribution = Contribution(
             description=description,
             part=part,
             run=run,
             imports=notebook.imports.now(),
             at=Location(caller.f_code.co_filename, caller.f_lineno),
-            definitions=definitions_used_by(frames[-1].f_code, notebook),
+            definitions=definitions,
+            assignments=tuple(assignments[name] for name in sorted(names) if name in assignments),
             is_direct=is_direct,
-            is_top_level=frames[0] is frames[-1],
+            is_top_level=frames[0] is top_level,
             is_replaceable=is_replaceable or replaces,
         )
         replaced = self._replaced_by(contribution) if replaces else []

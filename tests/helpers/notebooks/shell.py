@@ -29,6 +29,14 @@ class Kernel:
             result = self.shell.run_cell(code, store_history=True, cell_id=cell_id)
         return result.error_before_exec or result.error_in_exec or result.result
 
+    def run_after_deleting(self, deleted, cell, code):
+        """JupyterLab reports a deletion with the next run."""
+        self.shell.parent_header = {"metadata": {"deletedCells": [deleted]}}
+        try:
+            return self.run(cell, code)
+        finally:
+            self.shell.parent_header = {}
+
     def run_all(self, cells):
         """Return what the last cell gives. An error does not stop the later cells."""
         return [self.run(cell, code) for cell, code in cells.items()][-1]
