@@ -56,17 +56,17 @@ def call_traced(function: Callable[[], T], tracer: Callable[[FrameType, str, Any
     This is no context manager, because coverage.py loses its place if a frame begins and ends under different tracers.
     """
     earlier = sys.gettrace()
-    _allow_instruction_events()
-    sys.settrace(tracer)
+    start_tracing(tracer)
     try:
         return function()
     finally:
         sys.settrace(earlier)
 
 
-def _allow_instruction_events() -> None:
-    """In 3.12, ``sys.settrace`` enables these events only if some frame has asked for them."""
-    sys._getframe().f_trace_opcodes = True
+def start_tracing(tracer: Callable[[FrameType, str, Any], Any]) -> None:
+    """Make ``tracer`` the trace function, in such a way that frames can ask for the events of instructions."""
+    sys._getframe().f_trace_opcodes = True  # 3.12 enables these events only if some frame has asked for them
+    sys.settrace(tracer)
 
 
 def trace_instructions(frame: FrameType, tracer: Callable[[FrameType, str, Any], Any]) -> None:

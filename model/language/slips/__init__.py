@@ -5,8 +5,9 @@
 - `aliases`: a second name for a variable must not be kept while the variable changes.
 - `working_copies`: a second name through which a variable is written must not be used as a copy.
 - `misread`: Python must mean what the code seems to say.
-- `python_objects`: ``is None`` and a lookup in a set or a dict must not be applied to a value of the state.
-- `outside_bodies`: the code that declares a machine must not apply ``is`` to a value of the state.
+- `python_objects`: ``is None`` must not be applied to an element that depends on the state.
+- `chance`: no random number and no clock may go into the machine.
+- `declaring` and `outside_bodies`: the code that declares a machine must not apply ``is`` to a value of the state.
 - `trivial`: a property must depend on the state, and a step property on the step.
 
 The comment ``# intended`` accepts a line. Certain mistakes are errors instead, raised while the spec is read.
@@ -16,6 +17,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import linecache
 from collections import ChainMap
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
@@ -28,6 +30,7 @@ from model.language.python.errors import Location, SpecError
 from model.language.python.marks import HOW_TO_MARK, INTENDED
 from model.language.python.origins import Site
 from model.language.python.source import remember, source_of
+from model.language.slips import declaring
 from model.language.slips.cells import Cells, has_ended_its_cell
 
 if TYPE_CHECKING:
@@ -70,6 +73,8 @@ class Audit:
     """Whether a user's body or helper may run an ``is``. Only then are bodies traced, because that is slow."""
     unwatched: dict[str, Location] = field(default_factory=dict, kw_only=True)
     """The bodies whose tracing was disturbed, by name."""
+    wrong_tests: dict[int, declaring.Findings] = field(default_factory=dict, kw_only=True)
+    """The findings of `declaring`, for each of ``scopes``."""
     _notes: dict[str, Notes] = field(default_factory=dict, kw_only=True)
     """By the name of each part that this machine has declared or edited itself, and under "" for all else."""
     _owner: str = field(default="", kw_only=True)
@@ -96,6 +101,7 @@ class Audit:
             "errors",
             "cells",
             "unwatched",
+            "wrong_tests",
             "_notes",
         )
         return replace(self, **{name: getattr(self, name).copy() for name in fields}, _found=None)
@@ -145,6 +151,8 @@ class Audit:
         """Record that ``frame`` declares a part of the machine."""
         code, self._found = frame.f_code, None
         remember(code)
+        if id(code) not in self.wrong_tests:
+            self.wrong_tests[id(code)] = declaring.watch(frame)
         names = frame.f_locals  # each access copies all local variables
         own = {} if names is frame.f_globals else dict(names)
         self.scopes[id(code)] = code, ChainMap(own, frame.f_globals)
@@ -204,14 +212,24 @@ class Audit:
         lines = {code.co_filename: remember(code) for code in codes}
         found: dict[Location, str] = {}
         for at, problem in self._findings(machine):
-            is_marked = INTENDED.search("".join(lines.get(at.file, ())[at.line - 1 : at.line]))
+            text = lines.get(at.file) or linecache.getlines(at.file)  # the file may have only a helper
+            is_marked = INTENDED.search("".join(text[at.line - 1 : at.line]))
             if not is_marked and not owner_of(at.file).is_shipped:
                 found.setdefault(at, f"{at}: {problem}. {HOW_TO_MARK}.")
         return tuple(found[at] for at in sorted(found, key=lambda at: (at.file, at.line)))
 
     def _findings(self, machine: Machine) -> Iterator[tuple[Location, str]]:
         from model.language.python.watching import WHY_INCOMPLETE
-        from model.language.slips import dead_code, lost, misread, outside_bodies, python_objects, trivial, undeclared
+        from model.language.slips import (
+            chance,
+            dead_code,
+            lost,
+            misread,
+            outside_bodies,
+            python_objects,
+            trivial,
+            undeclared,
+        )
         from model.language.slips.names import Names
 
         names = Names()
@@ -230,5 +248,8 @@ class Audit:
                     for place, problem in rule(node, file, self.reached):
                         yield Location(file.source.file, place.lineno), problem
         yield from outside_bodies.findings(machine, names)
+        for found in self.wrong_tests.values():
+            yield from found.items()
+        yield from chance.findings(self, names)
         yield from lost.findings(self.lost, names)
         yield from trivial.findings(machine, names)

@@ -2,9 +2,9 @@
 
     is_busy = phase is Phase.RUNNING    # outside any action or property
 
-`identity` watches bodies and quantifiers while they run. The code around them is already running when its machine is
-made, so this module reads its source. It follows each call into the helper, with the arguments that are certainly
-expressions. On the way, it finds the `lookups` of such an argument in a set or a dict.
+`identity` watches bodies while they run, and `declaring` the code around them. Neither sees the top level of a
+notebook's cell, or anything under a debugger, so this module reads the source. It follows each call into the helper,
+with the arguments that are certainly expressions.
 """
 
 from __future__ import annotations
@@ -22,7 +22,6 @@ from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location
 from model.language.python.source import nodes_in, source_of
 from model.language.slips.names import File, Names, opened, quoted
-from model.language.slips.python_objects import lookups
 from model.language.terms.environments import Environment
 from model.language.terms.identity import USE_EQUALITY, is_users_identity_test
 from model.language.terms.refused import NoPythonValue
@@ -45,14 +44,12 @@ def findings(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
 def _search(
     scope: ast.AST, file: File, domains: Collection[object], callers: tuple[FunctionType, ...]
 ) -> Iterator[tuple[Location, str]]:
-    nodes = [node for node in nodes_in(scope) if isinstance(node, ast.Compare | ast.Call | ast.Subscript)]
+    nodes = [node for node in nodes_in(scope) if isinstance(node, ast.Compare | ast.Call)]
     nodes = [node for node in nodes if file.source.enclosing(node) is scope]
     calls = [node for node in nodes if isinstance(node, ast.Call)]
     # After `isinstance`, the test may be meant only for Python's own values.
     inspected = {ast.dump(call.args[0]) for call in calls if call.args and file.value(call.func) is isinstance}
     for node in nodes:
-        if not inspected:
-            yield from ((Location(file.source.file, node.lineno), problem) for _, problem in lookups(node, file))
         operands = _operands_of_is(node, file)
         for value, other in zip(operands, reversed(operands), strict=True):
             if ast.dump(value) not in inspected and file.is_symbolic(value) and _is_a_value(file.value(other), domains):
@@ -87,8 +84,7 @@ def _entered(helper: FunctionType, call: ast.Call, caller: File) -> tuple[ast.AS
         name: _SOME_EXPRESSION if caller.is_symbolic(argument) else caller.value(argument)
         for name, argument in _arguments(helper, call).items()
     }
-    has_expression = any(value is _SOME_EXPRESSION for value in given.values())
-    return opened(helper, given) if has_expression or Environment(helper).may_call_any(is_users_identity_test) else None
+    return opened(helper, given) if Environment(helper).may_call_any(is_users_identity_test) else None
 
 
 def _arguments(helper: FunctionType, call: ast.Call) -> dict[str, ast.expr]:

@@ -1,18 +1,16 @@
-"""Finds tests that are about a Python object, where a value of the state was meant. Each is the same in every state.
+"""Finds an ``is None`` on an element that depends on the state. It is false in every state.
 
     best = argmin(Node, key=load, where=has_room)
     with when(best is None): ...        # `best` stands for an element or none, and is never Python's None
-    is_active = phase in {Phase.STARTING, Phase.RUNNING}     # the set does not hold the variable
 
-Inside a body, hashing an expression is an error. Outside, a variable may be a key, so this module reads the source.
+The operands do not show whether that is a slip, because a helper may ask in the same way whether it got an optional
+argument. So this module reads the source.
 """
 
 from __future__ import annotations
 
 import ast
-import enum
-from collections import Counter, defaultdict
-from collections.abc import Collection, Mapping, Set
+from collections.abc import Collection
 from types import FunctionType
 
 from gangproof.runtime.owners import owner_of
@@ -31,7 +29,6 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
     if tested is not None and _is_element(tested, file):
         if not any(isinstance(each, ast.Assert) for each in file.source.ancestors(node)):
             yield tested, f"{quoted(tested)} is never Python's None, because {USE_IS_NONE}"
-    yield from lookups(node, file)
 
 
 def _tested_for_none(node: ast.AST) -> ast.expr | None:
@@ -158,51 +155,3 @@ def _ends_with_return(block: list[ast.stmt]) -> bool:
         case [*_, ast.If(body=then, orelse=otherwise)]:
             return _ends_with_return(then) and _ends_with_return(otherwise)
     return bool(block) and isinstance(block[-1], ast.Return | ast.Raise)
-
-
-def lookups(node: ast.AST, file: File) -> Findings:
-    """Yield ``node`` if it looks up an expression among Python's own values, and a miss is no error."""
-    match node:
-        case ast.Compare(key, [ast.In() | ast.NotIn()], [table]):
-            advice = "among(x, A, B)"
-        case ast.Call(ast.Attribute(table, "get"), [key, *_]):
-            advice = "ite(x == A, a, b)"
-        case ast.Subscript(table, key, ast.Load()) if isinstance(file.value(table), defaultdict | Counter):
-            advice = "ite(x == A, a, b)"
-        case _:
-            return
-    if file.is_symbolic(key) and _has_plain_keys(table, file):
-        yield (
-            node,
-            f"{quoted(node)} looks up a Python object, not a value of the state, and never finds it; use {advice}",
-        )
-
-
-def _has_plain_keys(table: ast.expr, file: File) -> bool:
-    """Whether the keys of a set or a dict are values that the state may hold, and not variables."""
-    value = file.value(table)
-    if isinstance(value, Set | Mapping):
-        # Reading a defaultdict has added the missing key.
-        return (any if isinstance(value, defaultdict) else all)(map(_is_plain, value)) and bool(value)
-    match table:
-        case ast.Set(elts=keys) | ast.Dict(keys=keys) | ast.Tuple(elts=keys) | ast.List(elts=keys):
-            return bool(keys) and all(key is not None and _is_plain(file.value(key)) for key in keys)
-        case ast.Call(function, [items]) if any(file.value(function) is kind for kind in (set, frozenset, dict)):
-            given = file.value(items)
-            if isinstance(given, tuple | list | range | enum.EnumType):
-                return bool(given) and all(map(_is_plain, given))
-            return _has_plain_keys(items, file)
-        case ast.SetComp(ast.Name(key), [loop]) | ast.DictComp(ast.Name(key), _, [loop]):
-            return ast.unparse(loop.target) == key and isinstance(file.value(loop.iter), enum.EnumType)
-        case ast.Call(ast.Attribute(mapping, "keys")):
-            return _has_plain_keys(mapping, file)
-        case ast.BinOp(left, _, right):
-            return _has_plain_keys(left, file) and _has_plain_keys(right, file)
-        case ast.Name():
-            return file.always(table, lambda each: _has_plain_keys(each, file))
-    return False
-
-
-def _is_plain(key: object) -> bool:
-    # Not `isinstance`, because a proof's stand-in for a parameter records the question for its class.
-    return key is None or issubclass(type(key), enum.Enum | int | str)

@@ -40,9 +40,7 @@ def call_checked(body: Callable[[], T]) -> tuple[T, bool]:
             mistakes.append((message, line_of(frame)))
 
     def enter(frame: FrameType) -> bool:
-        code = frame.f_code
-        # Nearly every frame is the language's, so that test comes first.
-        if code.co_filename.startswith(LANGUAGE) or not (owner_of(frame).is_users and tests_identity(code)):
+        if not needs_watching(frame):
             return False
         locks.enter_context(BORROWING)  # two threads that trace one function would disturb each other
         return True
@@ -57,6 +55,13 @@ def call_checked(body: Callable[[], T]) -> tuple[T, bool]:
     return result, watch.is_complete
 
 
+def needs_watching(frame: FrameType) -> bool:
+    """Return whether ``frame`` runs code of a user that has an ``is``."""
+    code = frame.f_code
+    # Nearly every frame is the language's, so that test comes first.
+    return not code.co_filename.startswith(LANGUAGE) and owner_of(frame).is_users and tests_identity(code)
+
+
 def is_users_identity_test(function: FunctionType) -> bool:
     """Return whether a user has written ``function``, and it has an ``is``."""
     return owner_of(function).is_users and tests_identity(code_of(function))
@@ -68,6 +73,12 @@ def tests_identity(code: CodeType) -> bool:
     nested = (constant for constant in code.co_consts if isinstance(constant, CodeType))
     has_test = any(step.opname in ("IS_OP", "TEST_NONE") for step in bytecode.instructions(code))
     return has_test or not _IDENTITY_FUNCTIONS.keys().isdisjoint(code.co_names) or any(map(tests_identity, nested))
+
+
+def mistake_outside_bodies(frame: FrameType) -> str | None:
+    """Like `_mistake`, but two variables may be told apart there, as in ``[v for v in pools if v is not free]``."""
+    are_symbolic = [issubclass(type(operand), NoPythonValue) for operand in _compared(frame)]
+    return None if all(are_symbolic) else _mistake(frame)
 
 
 def _mistake(frame: FrameType) -> str | None:

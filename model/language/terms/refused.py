@@ -11,8 +11,10 @@ import sys
 from types import FrameType
 from typing import TYPE_CHECKING, NoReturn
 
+from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode
-from model.language.python.errors import SpecError, precedence_hint, user_frame, where
+from model.language.python.errors import SpecError, precedence_hint, spec_line, user_frame, where
+from model.language.terms import lookups
 
 _NO_TRUTH = (
     "an expression has no truth value while the spec is read. Instead of if/and/or/not, 'in', 0 < x < k or a filter "
@@ -56,9 +58,10 @@ class NoPythonValue:
         # x in {A, B} and {A: 1}[x] would look up the object instead of its value.
         from model.language.terms.tracing import OPEN
 
-        if OPEN.recording is not None:
+        caller = sys._getframe(1)
+        if OPEN.recording is not None or lookups.is_hopeless(caller, NoPythonValue):
             message = f"{self!r} cannot be looked up in a set or a dict; use among(), ite() or a constant table"
-            raise SpecError(message, where())
+            raise SpecError(message, where() if owner_of(caller).is_shipped else spec_line(caller))
         return object.__hash__(self)
 
     if not TYPE_CHECKING:

@@ -127,12 +127,7 @@ PLACED = "\nplace[j] = best()"
         ("", "node = None\nnode = best()\nrequire(node is None) #!\nplace[j] = node"),
         ("", "node = None\nif strict:\n    node = best()\nif node is not None:\n    place[j] = node"),
         ("", "node = None\nfor _ in 'ab':\n    if node is None:\n        node = best()\nplace[j] = node"),
-        ("is_on = mode in {p for p in Phase if p.value} #!", "require(is_on)"),
         ("is_free = leader is None #!", "require(is_free)"),
-        ("is_on = mode in {Phase.RUNNING, Phase.DONE} #!", "require(is_on)"),
-        ("ACTIVE = frozenset(Phase) - {Phase.DONE}\nis_on = mode not in ACTIVE #!", "require(is_on)"),
-        ("costs = {Phase.RUNNING: 1}\ncost = costs.get(mode, 0) #!", "held[j] = cost"),
-        ("def is_on(p): return p in {Phase.RUNNING} #!\non = is_on(mode)", "require(on)"),
         ("is_on = order in {Order.FIFO}", "require(is_on)"),
         ("wanted = {mode: Phase.DONE}.get(mode)", "require(mode != wanted)"),
         ("is_on = mode in {Phase.RUNNING}  # intended", "require(is_on)"),
@@ -142,6 +137,23 @@ def test_a_question_about_a_python_object(tmp_path: Path, outside: str, action: 
     uses = "\nrequire(leader.is_none(), mode != Phase.DONE, best() != place[j])\n"
     spec, lines = write(tmp_path, top="class Node(Sort): pass", scope=CHOSEN + outside, action=uses + action)
     assert named_lines(spec) == lines
+
+
+@pytest.mark.parametrize(
+    ("outside", "action"),
+    [
+        ("is_on = mode in {p for p in Phase if p.value} #!", "require(is_on)"),
+        ("is_on = mode in {Phase.RUNNING, Phase.DONE} #!", "require(is_on)"),
+        ("ACTIVE = frozenset(Phase) - {Phase.DONE}\nis_on = mode not in ACTIVE #!", "require(is_on)"),
+        ("costs = {Phase.RUNNING: 1}\ncost = costs.get(mode, 0) #!", "held[j] = cost"),
+        ("def is_on(p): return p in {Phase.RUNNING} #!\non = is_on(mode)", "require(on)"),
+    ],
+)
+def test_a_lookup_that_cannot_succeed_is_an_error(tmp_path: Path, outside: str, action: str) -> None:
+    spec, (line,) = write(tmp_path, top="class Node(Sort): pass", scope=CHOSEN + outside, action=action)
+    with pytest.raises(SpecError, match="looked up") as caught:
+        gangproof.machine(spec)
+    assert caught.value.at.line == line
 
 
 LOST = [

@@ -226,3 +226,95 @@ def test_an_optional_element_may_be_tested_for_none(reports: Reports) -> None:
 def test_a_body_that_a_debugger_has_entered_is_not_trusted(reports: Reports) -> None:
     found = reports("import sys\nsys.settrace(None)\nheld[j] = ite(phase[j] is Phase.DONE, 1, 0)", "body")
     assert any("a debugger" in text for text in found)
+
+
+@pytest.mark.parametrize(
+    "total",
+    [
+        "sum(map(cost, [mode]))",
+        "functools.partial(cost, size=2)(mode)",
+        "ite((lambda: mode)() is Phase.DONE, 1, free)",
+        "ite((mode if counts else Phase.NEW) is Phase.DONE, 1, free)",
+        "(lambda *values: cost(values[0]))(mode)",
+    ],
+)
+@pytest.mark.no_cover  # there is no watch beside another tracer
+def test_a_wrong_is_is_found_however_the_value_arrives(total: str, reports: Reports) -> None:
+    found = reports(f"import functools\n{HELPERS}total = {total}", "outside")
+    assert any("use ==" in text for text in found)
+    assert sys.gettrace() is None
+
+
+@pytest.mark.parametrize(
+    "total",
+    [
+        "int(mode in {Phase.DONE})",
+        "int(mode not in frozenset(Phase) - {Phase.DONE})",
+        "{Phase.DONE: 1}.get(mode, 0)",
+        "collections.defaultdict(lambda: 1, {Phase.DONE: 2})[mode]",
+        "collections.Counter([Phase.DONE])[mode]",
+        "collections.ChainMap({Phase.DONE: 1}).get(mode, 0)",
+        "{(Phase.DONE, 1): 1}.get((mode, 1), 0)",
+        "(lambda get: get(free + 1, 0))({4: 1}.get)",
+        "int({Phase.DONE}.isdisjoint([mode]))",
+        "int(has_stepped in {True: 1}.keys())",
+    ],
+)
+def test_a_lookup_of_the_state_is_found_outside_the_bodies(total: str, reports: Reports, tmp_path: Path) -> None:
+    code = f"import collections\nmode = m.scalar('mode', Phase, init=Phase.NEW)\ntotal = {total}"
+    (found,) = reports(code, "outside")
+    assert found.startswith(str(tmp_path))
+    assert "looked up" in found
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "total = {free: 1, has_stepped: 2}[free]",
+        "total = len([v for v in (free, has_stepped) if v not in {free}])",
+        "total = len([v for v in (free, has_stepped) if v is not free])",
+        "total = len(dict.fromkeys([free], {1: 2}))",
+        "import functools\ntotal = functools.cache(lambda value: value + 1)(free)",
+        "rng = random.Random(7)\ntotal = rng.randint(1, 2)",
+        "random.seed(7)\ntotal = random.randint(1, 2)",
+        "import numpy as np\ntotal = int(np.random.default_rng(7).integers(2))",
+        "import time\nstart = time.time()\ntotal = 1\ncounts.append(time.time() - start)",
+        "print(random.random())\ntotal = 1",
+    ],
+)
+def test_keys_and_seeds_are_accepted_outside_the_bodies(code: str, reports: Reports) -> None:
+    assert reports(code, "outside") == []
+
+
+@pytest.mark.parametrize("place", ["body", "nested helper", "sibling"])
+@pytest.mark.parametrize(
+    "code",
+    [
+        "held[j] = random.choices([2, 1], weights=[9999, 1])[0]",
+        "held[j] = 1 if random.random() < 2 else 2",
+        "held[j] = random.Random(0).randint(1, 2)",
+        "from random import choice as pick\nheld[j] = pick([1, 2])",
+        "import numpy as np\nheld[j] = int(np.random.randint(2))",
+        "import numpy as np\nheld[j] = int(np.random.default_rng(1).integers(2))",
+        "import secrets\nheld[j] = secrets.randbelow(2)",
+        "import time\nheld[j] = int(time.time() > 0)",
+        "from datetime import datetime\nheld[j] = datetime.now().hour // 12",
+    ],
+)
+def test_chance_in_a_body_is_reported(code: str, place: str, reports: Reports) -> None:
+    assert any("choose()" in text for text in reports(code, place))
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "total = random.randint(1, 2)",
+        "rng = random.Random()\ntotal = rng.randint(1, 2)",
+        "import numpy as np\nrng = np.random.default_rng()\nsize = int(rng.integers(2))\ntotal = size + 1",
+        "sizes = [1, 2]\nrandom.shuffle(sizes)\ntotal = sizes[0]",
+        "def drawn(): return random.randint(1, 2)\ntotal = drawn()",
+        "total = m.scalar('spare', range(3), init=random.randint(0, 2))",
+    ],
+)
+def test_chance_without_a_seed_is_reported_outside_the_bodies(code: str, reports: Reports) -> None:
+    assert any("no seed" in text for text in reports(code, "outside"))
