@@ -52,7 +52,7 @@ def main() -> None:
     parser.add_argument("--jobs", type=int, default=20)
     parser.add_argument("--time-limit", default="10")
     options = parser.parse_args()
-    processors = processors_of(text_of(options.log)[1]) or parser.error("the header has no MaxProcs")
+    processors = processors_of(text_of(options.log).text) or parser.error("the header has no MaxProcs")
     cluster = cluster_of([f"1:cpu={processors}"])
     jobs = read_trace(options.log, cluster).workload.jobs
     windows = [jobs[at : at + options.jobs] for at in range(0, len(jobs) - options.jobs + 1, options.jobs)]

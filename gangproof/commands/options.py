@@ -135,14 +135,19 @@ def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[
         field, _, column = text.partition("=")
         if not column:
             raise click.BadParameter(f"{text!r} is not FIELD=COLUMN[:UNIT], such as duration=runtime:s")
-        if columns.setdefault(field, column) != column:
+        if field.endswith("ignore") and field in columns:
+            columns[field] += f",{column}"
+        elif columns.setdefault(field, column) != column:
             raise click.BadParameter(f"{field} is given twice")
     return columns
 
 
 def column_option(purpose: str) -> Callable[[Command], Command]:
     """Declare ``--column``, which maps the columns of a table of jobs."""
-    settings: dict[str, Any] = {"metavar": "FIELD=COLUMN[:UNIT]", "help": f"{purpose} May be repeated."}
+    settings: dict[str, Any] = {
+        "metavar": "FIELD=COLUMN[:UNIT]",
+        "help": f"{purpose} ignore=A,B lists harmless columns. May be repeated.",
+    }
     return click.option("--column", "columns", multiple=True, callback=_columns, **settings)
 
 

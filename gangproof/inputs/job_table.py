@@ -10,13 +10,14 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from gangproof.inputs.in_memory import is_given
-from gangproof.inputs.kinds import Nodes, Table, TableText, parts_of
+from gangproof.inputs.kinds import Nodes, Table, parts_of
 from gangproof.inputs.loading import Input, JobTable, Loaded, reading
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Cluster
 from reference.errors import InputWarning
 from reference.manifests import LoadResult
 from reference.parsing.memory import collector_paused
+from reference.parsing.tables import TableText
 
 if TYPE_CHECKING:
     from reference.cluster_tables.nodes import NodeTable
@@ -76,15 +77,11 @@ def _refuse_options_of_tables(paths: tuple[str, ...]) -> None:
 def _on_nodes(nodes: Any, jobs: TableText, columns: Mapping[str, str] | None) -> JobTable:
     """Return the jobs on groups or a table of nodes."""
     from gangproof.inputs.node_reading import file_of, node_table, split_columns
-    from reference.cluster_tables.jobs import names_nodes
-    from reference.cluster_tables.slurm_jobs import is_squeue
     from reference.simulation.traces.machine import cluster_with
 
     of_jobs, of_nodes = split_columns(columns)
     file = file_of(nodes)
-    is_in_memory = not isinstance(nodes, str) and file is None
-    needs_names = is_in_memory and (is_squeue(jobs.text) or names_nodes(*jobs, of_jobs))
-    table = node_table(nodes, of_nodes, needs_names=needs_names)
+    table = node_table(nodes, of_nodes)
     read = _assembled(Loaded(cluster_with(table.nodes), ()), table, jobs, of_jobs)
     return replace(read, files=(file,) if file else ())
 
@@ -102,7 +99,7 @@ def _on_cluster(loaded: Loaded, jobs: TableText, columns: Mapping[str, str] | No
 def _assembled(loaded: Loaded, table: NodeTable, jobs: TableText, columns: Mapping[str, str]) -> JobTable:
     from reference.cluster_tables.assembly import assemble
 
-    read = assemble(loaded.cluster, table, jobs.file, jobs.text, columns)
+    read = assemble(loaded.cluster, table, jobs, columns)
     return JobTable(
         read.cluster,
         warnings=(*map(InputWarning, loaded.warnings), *read.warnings),

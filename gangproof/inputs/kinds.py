@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final, NamedTuple, Protocol, TypeAlias
+from typing import Any, Final, Protocol, TypeAlias
 
 from gangproof.inputs.in_memory import as_csv, rows_of
 from gangproof.inputs.loading import Input, paths_of
@@ -16,6 +16,8 @@ from gangproof.runtime.errors import UsageError
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.manifests import LoadResult
+from reference.parsing.files import content_suffix, format_of
+from reference.parsing.tables import TableText
 
 
 class DataFrame(Protocol):
@@ -31,13 +33,6 @@ Nodes: TypeAlias = StrPath | Sequence[str] | Table | Cluster | LoadResult
 _IN_MEMORY: Final = "<jobs>"
 """Stands for the file in a message about a table in memory. Its first row is line 2."""
 _MANIFEST_SUFFIXES: Final = frozenset({".json", ".yaml", ".yml"})
-
-
-class TableText(NamedTuple):
-    """A table, and the name that messages give it."""
-
-    file: str
-    text: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,26 +80,27 @@ def table_text(table: Any, columns: Mapping[str, str] | None, name: str = _IN_ME
             raise UsageError(
                 f"this {type(table).__name__} is no table; give a path, a DataFrame or a list of dictionaries"
             )
-        return TableText(*read_text(os.fspath(table)))
-    if columns and all(str(column).partition(":")[0].isdigit() for column in columns.values()):
+        return read_text(os.fspath(table))
+    mapped = [str(column) for field, column in (columns or {}).items() if not str(field).endswith("ignore")]
+    if mapped and all(column.partition(":")[0].isdigit() for column in mapped):
         # Numbers are the positions in a file without a header, so our header would become a job.
         raise UsageError("`columns` needs names for a table in memory; give its columns names")
     return TableText(name, as_csv(rows))
 
 
 def _is_manifest(path: str) -> bool:
-    return Path(path).is_dir() or Path(path.lower().removesuffix(".gz")).suffix in _MANIFEST_SUFFIXES
+    return Path(path).is_dir() or content_suffix(path) in _MANIFEST_SUFFIXES
 
 
 def _has_jobs(path: str) -> bool:
     """The lists of openb, and unreadable files, go to the reader of clusters."""
     from reference.cluster_tables.slurm_jobs import is_squeue
     from reference.manifests.openb import recognise
-    from reference.parsing.files import format_of
     from reference.simulation.traces.read import is_trace, text_of
 
     with suppress(InputError):
-        file, text = text_of(path)
-        is_table = format_of(Path(file), text) == "csv" or Path(file).suffix.lower() == ".tsv"
+        table = text_of(path)
+        file, text = table.file, table.text
+        is_table = format_of(Path(file), text) == "csv" or content_suffix(file) == ".tsv"
         return (is_table or is_trace(text) or is_squeue(text)) and recognise(file, text, is_named=True) is None
     return False

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
@@ -17,6 +18,8 @@ from reference.cluster_tables.nodes import NodeTable, read_nodes
 from reference.cluster_tables.slurm_fields import SCONTROL, SQUEUE, refuse_other_output
 from reference.cluster_tables.slurm_nodes import is_slurm_nodes, read_slurm_nodes
 from reference.errors import InputError
+from reference.parsing.tables import TableText
+from reference.parsing.unread_columns import mapped_fields
 from reference.simulation.traces.machine import EXAMPLE, cluster_of
 from reference.simulation.traces.read import text_of
 
@@ -25,8 +28,8 @@ _IN_MEMORY: Final = "<nodes>"
 _WORKBOOK_SUFFIXES: Final = (".xlsx", ".xls", ".ods")
 
 
-def read_text(path: str) -> tuple[str, str]:
-    """Return the name and the text of a table. Raises InputError."""
+def read_text(path: str) -> TableText:
+    """Return the text of a table. Raises InputError."""
     if path.lower().endswith(_WORKBOOK_SUFFIXES):
         raise InputError("a workbook cannot be read; save its sheet as CSV", "", path)
     return text_of(path)
@@ -41,10 +44,15 @@ def refuse_slurms_output(paths: Sequence[str]) -> None:
 
 def split_columns(columns: Mapping[str, str] | None) -> tuple[dict[str, str], dict[str, str]]:
     """Return the mapping of the jobs, and that of the nodes."""
-    given = dict(columns or {})
+    given = {field: _as_text(column) for field, column in (columns or {}).items()}
     of_jobs = {field: column for field, column in given.items() if not str(field).startswith(PREFIX)}
     of_nodes = {field.removeprefix(PREFIX): column for field, column in given.items() if field not in of_jobs}
     return of_jobs, of_nodes
+
+
+def _as_text(column: object) -> str:
+    """The columns to ignore may be a list."""
+    return ",".join(map(str, column)) if isinstance(column, list | tuple) else str(column)
 
 
 def file_of(nodes: Any) -> str | None:
@@ -65,8 +73,8 @@ def _is_file(given: object) -> bool:
     return os.path.exists(given) or given == "-" or ("=" not in given and bool(Path(given).suffix or "/" in given))  # noqa: PTH110
 
 
-def node_table(nodes: Any, columns: Mapping[str, str], *, needs_names: bool = False) -> NodeTable:
-    """``needs_names`` is set if jobs name their nodes. Raises InputError."""
+def node_table(nodes: Any, columns: Mapping[str, str]) -> NodeTable:
+    """Raises InputError."""
     given = _parts(nodes)
     groups = [part for part in given if not _is_file(part) and rows_of(part) is None]
     if len(given) - len(groups) > 1:
@@ -74,7 +82,7 @@ def node_table(nodes: Any, columns: Mapping[str, str], *, needs_names: bool = Fa
     if (path := file_of(nodes)) is not None:
         table = _read_file(path, columns)
     elif rows := next(filter(None, map(rows_of, given)), None):
-        table = read_nodes(_IN_MEMORY, as_csv(rows), columns, is_lenient=True, needs_names=needs_names)
+        table = read_nodes(_IN_MEMORY, as_csv(rows), columns)
     else:
         table = NodeTable(nodes=_nodes_of_groups(groups))
         refuse_node_columns(columns)
@@ -85,16 +93,18 @@ def node_table(nodes: Any, columns: Mapping[str, str], *, needs_names: bool = Fa
 def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
     if Path(path).is_dir() or Path(path).suffix.lower() in (".json", ".yaml", ".yml"):
         if Path(path).is_file():
-            refuse_other_output(*read_text(path), SCONTROL)
+            refuse_other_output(path, read_text(path).text, SCONTROL)
         raise UsageError(f"`nodes` takes a table; give a cluster such as {path} as an input beside the jobs")
-    file, text = read_text(path)
-    if is_slurm_nodes(text) and not columns:
-        return read_slurm_nodes(file, text)
-    try:
-        return read_nodes(file, text, columns)
-    except InputError:
-        refuse_other_output(file, text, SCONTROL)
-        raise
+    source = read_text(path)
+    if is_slurm_nodes(source.text) and not mapped_fields(columns):
+        table = read_slurm_nodes(source.file, source.text)
+    else:
+        try:
+            table = read_nodes(source.file, source.text, columns)
+        except InputError:
+            refuse_other_output(source.file, source.text, SCONTROL)
+            raise
+    return replace(table, is_strict=True, assumed_encoding=source.assumed_encoding)
 
 
 def _nodes_of_groups(groups: Sequence[Any]) -> tuple[Node, ...]:

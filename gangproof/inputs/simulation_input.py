@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, TypeAlias
 
 from gangproof.inputs.in_memory import is_given
-from gangproof.inputs.kinds import Nodes, Table, TableText, parts_of, table_text
+from gangproof.inputs.kinds import Nodes, Table, parts_of, table_text
 from gangproof.inputs.loading import Input, JobTable, Loaded, reading
 from gangproof.inputs.node_reading import node_table, refuse_node_columns, split_columns
 from gangproof.inputs.setups import Setups
@@ -18,11 +18,14 @@ from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster
 from reference.cluster.omissions import Omission
+from reference.cluster_tables.nodes import NodeTable
 from reference.cluster_tables.running import with_occupied
+from reference.cluster_tables.table_doubts import doubts_about_tables
 from reference.errors import InputError, InputWarning, sample
 from reference.manifests import System
 from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
+from reference.parsing.tables import TableText
 from reference.simulation import Workload
 from reference.simulation.settings_file import SettingsFile, read_settings
 from reference.simulation.traces import Trace
@@ -121,9 +124,11 @@ def read_inputs(
             raise UsageError("`columns` needs a table as `trace`")
     if jobs is None and loaded is None:
         raise UsageError("no input; give a cluster, a trace or both")
-    file, text = ("", "") if not isinstance(jobs, TableText) else jobs
+    of_jobs = jobs if isinstance(jobs, TableText) else TableText("", "")
+    file, text = of_jobs.file, of_jobs.text
+    of_nodes = node_table(nodes, node_columns) if has_nodes else None
     of_rates = None if throughputs is None else table_text(throughputs, None, name="<throughputs>")
-    setups = Setups(source, loaded or _machine(nodes, node_columns, file, text), system, shared_gpus=jobs is not None)
+    setups = Setups(source, loaded or _machine(of_nodes, file, text), system, shared_gpus=jobs is not None)
 
     def with_jobs(own: Loaded) -> SimulationInput:
         if jobs is None:
@@ -131,16 +136,16 @@ def read_inputs(
         if isinstance(jobs, Workload):
             found, cluster = Trace(jobs), own.cluster
         else:
-            rates = None if of_rates is None else read_throughputs(*of_rates, own.cluster, gpu_type)
+            rates = None if of_rates is None else read_throughputs(of_rates.file, of_rates.text, own.cluster, gpu_type)
             found = parse_trace(file, text, own.cluster, steps_per_second, rates, columns, has_queues=bool(loaded))
             cluster = with_queues_of(found.workload, own.cluster)
+        of_tables = list(doubts_about_tables(of_nodes, of_jobs, found.workload))
         if has_nodes and not given.settings.autoscaler:
-            found = without_other_resources(found, cluster, file)
-        warnings = (*own.warnings, *map(str, found.warnings))
+            found = without_other_resources(found, cluster, file, of_tables)
+        warnings = (*own.warnings, *map(str, found.warnings), *dict.fromkeys(caveat.text for caveat in of_tables))
         if not given.settings.autoscaler and not found.workload.node_changes:
             warnings += tuple(size_warnings(cluster, found.workload))
-        # Any job can delay any other, so a doubt about one is about the whole run.
-        of_trace = dict.fromkeys(replace(caveat, gang="") for caveat in found.caveats)
+        of_trace = _about_all_jobs([*found.caveats, *of_tables])
         fitted = with_cards(replace(cluster, caveats=(*cluster.caveats, *of_trace)), found, given.settings)
         return SimulationInput(
             fitted.cluster,
@@ -154,6 +159,11 @@ def read_inputs(
     clusters = [setups.of(policy, options) for policy, options in policies]
     inputs = {key: with_jobs(own) for key, own in {id(own): own for own in clusters}.items()}
     return [inputs[id(own)] for own in clusters]
+
+
+def _about_all_jobs(caveats: Sequence[Caveat]) -> list[Caveat]:
+    """Any job can delay any other, so a doubt about one is about the whole run. Of equal caveats, the last stays."""
+    return list({(caveat.subject, caveat.text): replace(caveat, gang="") for caveat in caveats}.values())
 
 
 def _cluster_and_jobs(
@@ -175,7 +185,7 @@ def _cluster_and_jobs(
 def _is_trace_in_json(path: str) -> bool:
     """Its suffix is that of a manifest, so only its content tells."""
     with suppress(InputError):
-        return not Path(path).is_dir() and is_trace(text_of(path)[1])
+        return not Path(path).is_dir() and is_trace(text_of(path).text)
     return False
 
 
@@ -185,10 +195,9 @@ def _loaded(source: Input, system: str | None, *, has_trace: bool) -> Loaded:
         return loaded
 
 
-def _machine(nodes: Nodes, columns: Mapping[str, str], file: str, text: str) -> Loaded:
+def _machine(table: NodeTable | None, file: str, text: str) -> Loaded:
     """Return the cluster of a trace that is given alone."""
-    if is_given(nodes):
-        table = node_table(nodes, columns)
+    if table is not None:
         cluster, of_use = with_occupied(cluster_with(table.nodes), table)
         notes = (*table.notes, *of_use)
         omissions = [note for note in notes if isinstance(note, Omission)]

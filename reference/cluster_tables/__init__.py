@@ -4,6 +4,7 @@
     jobs, slurm_jobs      the waiting jobs, and the running ones with their nodes
     running               binds the running jobs, and keeps the rest of each node's use as a total
     slurm_doubts          finds the jobs about which Slurm's outputs say too little
+    table_doubts          finds the unread columns of nodes, unknown capacities, and text in an assumed encoding
     assembly              calls these in turn
 
 Both tables may describe the same use, which must count once. Use that neither states is unknown, and not idle.

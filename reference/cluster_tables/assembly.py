@@ -19,13 +19,16 @@ from reference.cluster_tables.running import with_running
 from reference.cluster_tables.slurm_doubts import with_doubts
 from reference.cluster_tables.slurm_fields import SQUEUE, refuse_other_output
 from reference.cluster_tables.slurm_jobs import is_squeue, read_slurm_jobs
+from reference.cluster_tables.table_doubts import doubts_about_tables
 from reference.errors import InputError, InputWarning, sample, series
 from reference.manifests.quantity import is_gpu
+from reference.parsing.tables import TableText
+from reference.parsing.unread_columns import mapped_fields
 from reference.simulation import Settings, Workload
 from reference.simulation.traces.fit import size_warnings, trace_warnings, with_cards
 from reference.simulation.traces.machine import without_other_resources
 from reference.simulation.traces.queues import with_queues_of
-from reference.simulation.traces.read import is_trace
+from reference.simulation.traces.read import harmless_in_logs, is_trace
 from reference.simulation.traces.rows import UNREADABLE_ROWS
 from reference.simulation.traces.slurm import is_sacct
 
@@ -51,20 +54,22 @@ class Assembled:
     is_slurm: bool
 
 
-def assemble(cluster: Cluster, table: NodeTable, file: str, text: str, columns: Mapping[str, str]) -> Assembled:
-    """Add the jobs of ``file`` to the cluster, whose nodes ``table`` describes. Raises InputError.
+def assemble(cluster: Cluster, table: NodeTable, source: TableText, columns: Mapping[str, str]) -> Assembled:
+    """Add the jobs of ``source`` to the cluster, whose nodes ``table`` describes. Raises InputError.
 
     A log that cannot be the present of these nodes is a list of jobs that all wait.
     """
+    file, text = source.file, source.text
+    fields = mapped_fields(columns)
     try:
-        of_slurm = None if columns else read_slurm_jobs(file, text, cluster, table)
-        return _with_jobs(cluster, of_slurm or read_jobs(file, text, cluster, table, columns), file)
+        of_slurm = None if fields else read_slurm_jobs(file, text, cluster, table, harmless_in_logs(columns))
+        return _with_jobs(cluster, of_slurm or read_jobs(file, text, cluster, table, columns), source)
     except InputError as error:
-        if _may_be_log(table, text, columns):
+        if _may_be_log(table, text, fields):
             with suppress(InputError):  # if this fails too, the first error says more
                 jobs = read_jobs(file, text, cluster, table, columns, all_wait=True)
-                return _with_jobs(cluster, _as_log(jobs, error, file, is_accounting=is_sacct(text)), file)
-        if not (columns or is_trace(text)):
+                return _with_jobs(cluster, _as_log(jobs, error, file, is_accounting=is_sacct(text)), source)
+        if not (fields or is_trace(text)):
             refuse_other_output(file, text, SQUEUE)
         raise
 
@@ -90,15 +95,16 @@ def _as_log(jobs: CurrentJobs, error: InputError, file: str, *, is_accounting: b
     return replace(jobs, notes=(Omission("running jobs", str(warning), gangs), *jobs.notes))
 
 
-def _with_jobs(cluster: Cluster, jobs: CurrentJobs, file: str) -> Assembled:
-    table, trace = jobs.table, jobs.trace
+def _with_jobs(cluster: Cluster, jobs: CurrentJobs, source: TableText) -> Assembled:
+    table, trace, file = jobs.table, jobs.trace, source.file
     if not (trace.workload.jobs or jobs.slurm):
         raise InputError("the table has no jobs", "", file)
     is_slurm = bool(jobs.slurm or table.slurm_command)
     nodes = (replace(node, labels={HOSTNAME: node.name, **node.labels}) if is_slurm else node for node in table.nodes)
     cluster = with_queues_of(trace.workload, replace(cluster, nodes=tuple(nodes)))
+    of_tables = list(doubts_about_tables(table, source, trace.workload))
     if not table.has_queues:
-        trace = without_other_resources(trace, cluster, file)
+        trace = without_other_resources(trace, cluster, file, of_tables)
     cluster, workload, _, of_cards = with_cards(cluster, trace, Settings())
 
     gangs = _behind_known_gangs(workload, cluster, file)
@@ -109,7 +115,7 @@ def _with_jobs(cluster: Cluster, jobs: CurrentJobs, file: str) -> Assembled:
     cluster, of_use = with_running(cluster, table, running, file)
 
     notes = [*table.notes, *map(InputWarning, of_cards), *jobs.notes, *trace.warnings, *of_use]
-    caveats = [*cluster.caveats, *trace.caveats, *_caveats(notes, cluster), *_of_owners(table, cluster)]
+    caveats = [*cluster.caveats, *trace.caveats, *of_tables, *_caveats(notes, cluster), *_of_owners(table, cluster)]
     if is_slurm:
         caveats.insert(0, _NOT_SLURM)
         if running and waiting and not (jobs.slurm and jobs.slurm.shows_requeue):
@@ -120,7 +126,7 @@ def _with_jobs(cluster: Cluster, jobs: CurrentJobs, file: str) -> Assembled:
     return Assembled(
         cluster=with_doubts(cluster, table, jobs.slurm) if jobs.slurm else cluster,
         waiting=frozenset(gang.name for gang in waiting),
-        warnings=(*warnings, *map(InputWarning, misfits)),
+        warnings=(*warnings, *map(InputWarning, [*dict.fromkeys(caveat.text for caveat in of_tables), *misfits])),
         is_slurm=is_slurm,
     )
 

@@ -15,9 +15,10 @@ from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.nodes import NodeTable
 from reference.errors import InputError
 from reference.parsing.sheets import Sheet, read_sheet
+from reference.parsing.unread_columns import column_key, ignored_columns, mapped_fields
 from reference.simulation.traces.lookalikes import is_like_count, resource_column_like
 from reference.simulation.traces.read import is_trace
-from reference.simulation.traces.tables import OPTIONAL, is_table
+from reference.simulation.traces.tables import USUAL, is_table
 from reference.simulation.traces.values import is_unknown
 
 ACTIVITY_FIELDS: Final = {
@@ -33,12 +34,12 @@ def job_sheet(file: str, text: str, mapping: Mapping[str, str]) -> Sheet | None:
     """Return None for a format with a reader of its own, and for a table without a header. Raises InputError."""
     if text.lstrip().startswith("{"):
         return None
-    if mapped := {mapped_name(column) for column in mapping.values()}:
+    if mapped := {mapped_name(column) for column in mapped_fields(mapping).values()}:
         has_header = not all(map(str.isdigit, mapped))
         return read_sheet(file, text, lambda column: plain_name(column) in mapped) if has_header else None
     if is_trace(text) and not is_table(text):
         return None
-    return read_sheet(file, text, lambda column: plain_name(column) in ("name", *OPTIONAL) or is_like_amount(column))
+    return read_sheet(file, text, lambda column: plain_name(column) in USUAL or is_like_amount(column))
 
 
 def nodes_column(sheet: Sheet, mapping: Mapping[str, str], table: NodeTable) -> str:
@@ -57,18 +58,6 @@ def nodes_column(sheet: Sheet, mapping: Mapping[str, str], table: NodeTable) -> 
         if table.has_names and (is_empty or is_misspelt):
             return column
     return ""
-
-
-def may_name_nodes(sheet: Sheet, mapping: Mapping[str, str]) -> bool:
-    """Like ``nodes_column``, before the nodes are read. Raises InputError."""
-    candidates = _candidates(sheet, "nodes", mapping)
-    if "nodes" in mapping:
-        return True
-    for column in candidates:
-        cells = _cells(sheet, column)
-        if not cells or (any(map(_LETTER.search, cells)) and not _counts_nodes(sheet, column)):
-            return True
-    return False
 
 
 def state_column(sheet: Sheet, mapping: Mapping[str, str]) -> str:
@@ -99,9 +88,10 @@ def is_blank(cell: str) -> bool:
 
 def _candidates(sheet: Sheet, field: str, mapping: Mapping[str, str]) -> list[str]:
     """Return the columns whose names suit the field, and that the mapping does not give to another."""
-    taken = {mapped_name(column) for other, column in mapping.items() if other != field}
+    taken = {mapped_name(column) for other, column in mapped_fields(mapping).items() if other != field}
     pattern = re.escape(plain_name(mapping[field])) if field in mapping else ACTIVITY_FIELDS[field]
     free = (column for column in sheet.head.columns if plain_name(column) not in taken)
+    free = (column for column in free if column_key(column) not in ignored_columns(mapping))
     found = [column for column in free if re.fullmatch(pattern, plain_name(column))]
     if field in mapping and not found:
         raise InputError(f"the table has no column {mapping[field]!r}", "", sheet.file, sheet.head.line)

@@ -23,7 +23,6 @@ from reference.cluster_tables.job_columns import (
     is_like_amount,
     job_sheet,
     mapped_name,
-    may_name_nodes,
     nodes_column,
     plain_name,
     state_column,
@@ -37,6 +36,7 @@ from reference.errors import InputError, InputWarning, sample
 from reference.manifests.quantity import is_gpu
 from reference.parsing import tables
 from reference.parsing.sheets import Sheet
+from reference.parsing.unread_columns import mapped_fields
 from reference.simulation.traces.read import STEPS_PER_SECOND, Trace, parse_trace
 
 
@@ -64,12 +64,6 @@ class _Activity:
     warnings: tuple[InputWarning, ...] = ()
 
 
-def names_nodes(file: str, text: str, columns: Mapping[str, str]) -> bool:
-    """Return whether the table seems to have a column that names nodes. Raises InputError."""
-    sheet = job_sheet(file, text, columns)
-    return sheet is not None and may_name_nodes(sheet, columns)
-
-
 def read_jobs(
     file: str, text: str, cluster: Cluster, table: NodeTable, columns: Mapping[str, str], *, all_wait: bool = False
 ) -> CurrentJobs:
@@ -92,7 +86,7 @@ def read_jobs(
         if other_columns != columns:
             raise InputError("the fields nodes and state need a table with those columns", "", file)
         return CurrentJobs(trace_of(text), table)
-    sheet, about_totals = _without_totals(whole, cluster, other_columns)
+    sheet, about_totals = _without_totals(whole, cluster, mapped_fields(other_columns))
     activity = _all_waiting(sheet, table, columns) if all_wait else _activity_of(sheet, table, columns)
     sheet = sheet.without(activity.lines_left_out, activity.columns)
     trace = trace_of(text if sheet == whole and sheet.is_csv else sheet.as_csv())
@@ -102,23 +96,31 @@ def read_jobs(
 
 def _all_waiting(sheet: Sheet, table: NodeTable, columns: Mapping[str, str]) -> _Activity:
     """A row that names nodes is a part of their figures of use, so it would count twice. In a log, all rows do."""
-    column = nodes_column(sheet, columns, table) if table.states_use else ""
-    lines = {line for line, cell in sheet.column(column).items() if not is_blank(cell)} if column else set()
-    return _Activity(lines_left_out=lines) if len(lines) < len(sheet.rows) else _Activity()
+    of_nodes = nodes_column(sheet, columns, table)
+    cells = sheet.column(of_nodes) if of_nodes and table.states_use else {}
+    lines = {line for line, cell in cells.items() if not is_blank(cell)}
+    return _Activity(
+        columns={of_nodes, state_column(sheet, columns)} - {""},
+        lines_left_out=lines if len(lines) < len(sheet.rows) else set(),
+    )
 
 
 def _activity_of(sheet: Sheet, table: NodeTable, columns: Mapping[str, str]) -> _Activity:
-    """A log has states too, so they count only if something else shows that the table is about the present."""
+    """A log has states too, so they count only if something else shows that the table is about the present.
+
+    Otherwise they stay an unread column, unless they cannot tell the jobs apart.
+    """
     of_nodes = nodes_column(sheet, columns, table)
+    of_states = state_column(sheet, columns)
     is_about_present = of_nodes or "state" in columns or table.states_use or table.is_strict
     if not is_about_present:
-        return _Activity()
-    of_states = state_column(sheet, columns)
+        stated = set(map(job_state, sheet.column(of_states).values())) if of_states else set()
+        return _Activity(columns={of_states}) if stated in ({JobState.WAITING}, {JobState.ENDED}) else _Activity()
     cells = sheet.column(of_nodes) if of_nodes else {}
     hosts = {line: cell for line, cell in cells.items() if not is_blank(cell)}
     states = _states(sheet, of_states, hosts)
     if set(states.values()) == {JobState.ENDED}:  # a log after all
-        return _Activity()
+        return _Activity(columns={of_nodes, of_states} - {""})
 
     running = [line for line, state in states.items() if state is JobState.RUNNING]
     warnings = []

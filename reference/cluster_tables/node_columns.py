@@ -65,17 +65,6 @@ _MAPPED_UNITS: Final = {
     VCORE: {"": "", "milli": "m"},
     "gpu": {"": "", "milli": "m"},
 }
-_OF_A_PART: Final = re.compile("(gpu|v)(mem(ory)?|ram)(size)?([gm]i?b)?|(gpu|cpu)(gen(eration)?|arch|driver|vendor)")
-"""Properties of a card or processor, which limit no request."""
-_OF_USE: Final = re.compile(
-    "util|usage|load|reserved|pods|jobs|slots|bad|remaining|left|" + "|".join(_ROLE_WORDS.values())
-)
-_OF_STATE: Final = re.compile(
-    "state|status|health|cordon|drain|schedul|maint|ready|taint|condition|reserv|avail|broken|faulty"
-)
-_OF_OCCUPANTS: Final = re.compile(
-    "|".join([_ROLE_WORDS[Role.USED], _ROLE_WORDS[Role.FREE], "inuse|jobs?|pods?|users?"])
-)
 
 
 def meaning_of(column: str) -> Meaning | None:
@@ -127,7 +116,9 @@ def mapped_meanings(given: Mapping[str, str]) -> dict[str, Meaning]:
         is_label = field.startswith("label.")
         meaning = Meaning(Role.LABEL, field.removeprefix("label.")) if is_label else meaning_of(field)
         if meaning is None:
-            expected = "name, count, model, state, label.KEY, or gpus, cpus or memory, also after used_ or free_"
+            expected = (
+                "name, count, model, state, label.KEY, ignore, or gpus, cpus or memory, also after used_ or free_"
+            )
             raise InputError(f"the field {PREFIX + field!r}", f"{PREFIX} and then {expected}", where="columns")
         units = _MAPPED_UNITS.get(meaning.key, {"": ""})
         if unit not in units:
@@ -143,35 +134,22 @@ def field_of(meaning: Meaning) -> str:
     return "_".join([meaning.role.value, noun, *units])
 
 
-def is_like_state(column: str) -> bool:
-    """Return whether the name suggests that the column can close a node."""
-    return bool(_OF_STATE.search(column.lower()))
-
-
-def is_like_use(column: str) -> bool:
-    """Return whether the name suggests that a text in the column, such as a job's name, means a node in use."""
-    return any(map(_OF_OCCUPANTS.fullmatch, _words(column)))
-
-
-def is_of_a_part(column: str) -> bool:
-    """Return whether the column describes a card or a processor, as ``gpu_memory`` does."""
-    return bool(_OF_A_PART.fullmatch("".join(_words(column))))
-
-
-def likely_field(column: str, stated: Collection[str]) -> str | None:
-    """Return the field that a column of numbers seems to be. ``stated`` are the usual columns that the table has."""
-    words = _words(column)
-    if is_like_count(column) and "count" not in stated:
-        return "count"
-    usual = resource_column_like(column)
-    if not any(map(_OF_USE.match, words)):
-        if usual not in stated:
-            return usual
-        # A second column for a resource gives its use, unless it describes the hardware.
-        return None if is_of_a_part(column) else f"used_{usual}"
-    role = next((role for role, known in _ROLE_WORDS.items() if any(re.match(known, word) for word in words)), None)
-    usual = usual or next((each for each in ("gpus", "cpus") if each in stated), "gpus")
-    return usual if role is Role.TOTAL else f"{(role or Role.USED).value}_{usual}"
+def likely_mapping(columns: Sequence[str], meanings: Collection[Meaning]) -> dict[str, str]:
+    """Guess the fields of unread ``columns`` from their names, for a message. The others have these ``meanings``."""
+    mapping: dict[str, str] = {}
+    taken = {(meaning.role, meaning.key) for meaning in meanings}
+    for column in columns:
+        words = _words(column)
+        roles = [role for role, known in _ROLE_WORDS.items() if any(re.fullmatch(known, word) for word in words)]
+        resource = resource_column_like(column)
+        if roles and roles[0] is not Role.TOTAL:
+            field = f"{roles[0].value}_{resource or 'gpus'}"
+        else:
+            field = resource or ("count" if is_like_count(column) else "")
+        meaning = meaning_of(field)
+        if meaning and (meaning.role, meaning.key) not in taken:
+            mapping.setdefault(field, column)
+    return mapping
 
 
 def _words(column: str) -> list[str]:

@@ -1,16 +1,15 @@
 """Reads a table of nodes: what each has, what is in use, and whether it takes new pods.
 
-Any other column is a label, such as ``rack``. A label limits nothing, so a column that looks like an amount or a state
-is refused. Earlier releases took it as a label in a DataFrame, where it therefore puts the nodes in doubt.
+Any other column becomes a label, such as ``rack``, and is judged by the rule of ``unread_columns``. A cell that we do
+not understand, such as the state ``sleepy``, puts the room of its node in doubt.
 """
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import re
-import shlex
-from collections.abc import Iterable, Iterator, Mapping, Set
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Set
 from dataclasses import dataclass, field, replace
 from typing import Final, TypeAlias
 
@@ -24,23 +23,28 @@ from reference.cluster_tables.node_columns import (
     Meaning,
     Role,
     field_of,
-    is_like_state,
-    is_like_use,
-    is_of_a_part,
     is_usual,
-    likely_field,
+    likely_mapping,
     mapped_meanings,
     meaning_of,
     meanings_of,
 )
 from reference.cluster_tables.states import NodeState, node_state
 from reference.cluster_tables.totals import without_totals
-from reference.errors import InputError, InputWarning, sample, series, shorten
+from reference.errors import InputError, InputWarning, series, shorten
 from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import is_gpu
-from reference.parsing import tables
+from reference.parsing import harmless_columns, tables
 from reference.parsing.sheets import Sheet, read_sheet
-from reference.simulation.traces.lookalikes import is_amount, misspelt, resource_column_like, resource_columns
+from reference.parsing.unread_columns import (
+    column_key,
+    column_option,
+    ignored_columns,
+    mapped_fields,
+    unread_columns,
+    unread_warnings,
+)
+from reference.simulation.traces.lookalikes import resource_column_like
 from reference.simulation.traces.machine import amount_in, named_nodes, node_with
 from reference.simulation.traces.values import is_unknown, without_spaces
 
@@ -50,16 +54,10 @@ Note: TypeAlias = InputWarning | Omission
 UNKNOWN_ROOM: Final = "unknown room"
 """The subject of a caveat about nodes."""
 
-_PLACES: Final = re.compile(
-    r"(?i)|#|unnamed.*|.*(rack|zone|block|switch|row|room|pool|group|id|index|number|ip|address|version)"
-)
-"""Columns whose numbers are plainly names."""
-_SHARE: Final = re.compile(r"[0-9.]+ ?\w{0,3}(%|( ?/ ?| of )[0-9.]+ ?[a-zA-Z]*$)")
 _LIST_OF_NAMES: Final = re.compile(r"\[\s*[0-9'\"].*\]|^[^\s,]+(,[^\s,]+)+$")
-_POOL: Final = re.compile("(?i)pool|partition|cluster|queue|total")
 _FLAGS: Final = {"true": True, "yes": True, "y": True, "1": True, "false": False, "no": False, "n": False, "0": False}
-_DECISIVE: Final = frozenset({"cordoned", "count", "cpus", "gpus", "memory_gib", "model", "state"})
-"""Without one of these columns, a table gives another answer."""
+_NONE: Final = ("none", "<none>")
+"""kubectl prints the second for a resource that a node lacks."""
 _MOST_GPUS: Final = 16 * DEVICE
 """A last row with more than this may be the total."""
 
@@ -82,6 +80,32 @@ class Gres:
     is_consumed: bool
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnknownCapacity:
+    """The ``nodes`` have no figure for a resource in its ``column``, first in this ``line``."""
+
+    resource: str
+    column: str
+    line: int
+    nodes: Set[str]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnreadColumns:
+    """Labels that are not listed as harmless. ``likely`` has the field that some of them may be meant for."""
+
+    file: str
+    head: tables.Header
+    names: tuple[str, ...]
+    likely: Mapping[str, str]
+
+    def warnings(self, used_by_jobs: Set[str]) -> list[InputWarning]:
+        """A label that a job selects is read after all."""
+        names = [name for name in self.names if name not in used_by_jobs]
+        likely = {field: column for field, column in self.likely.items() if column in names}
+        return unread_warnings(self.file, self.head, names, likely, PREFIX)
+
+
 @dataclass(frozen=True, kw_only=True)
 class NodeTable:
     """The nodes as if they were empty, and their ``use`` by name."""
@@ -96,8 +120,11 @@ class NodeTable:
     """Whether the nodes are those of a whole cluster."""
     has_capacities: bool = True
     """False if the table gives only what is free."""
-    is_lenient: bool = False
-    """Whether earlier releases read it, so that unknown use is a doubt and not an error."""
+    is_strict: bool = False
+    """Whether the nodes come from a file. Beside other nodes, a table of jobs may be only a list or a log."""
+    unread: UnreadColumns | None = None
+    unknown_capacities: tuple[UnknownCapacity, ...] = ()
+    assumed_encoding: str = ""
     slurm_command: str = ""
     """For Slurm's output, the command that has every field."""
     tres_has_gpus: bool = False
@@ -112,11 +139,6 @@ class NodeTable:
     """The nodes that are not in the file, and do not exist yet."""
 
     @property
-    def is_strict(self) -> bool:
-        """Whether the nodes come from a file. Beside other nodes, a table of jobs may be only a list or a log."""
-        return bool(self.file) and not self.is_lenient
-
-    @property
     def withheld(self) -> Set[str]:
         """The nodes that we have closed, although they may take jobs."""
         omissions = (note for note in self.notes if isinstance(note, Omission))
@@ -128,11 +150,10 @@ class NodeTable:
         return not self.has_capacities or any(use.used for use in self.use.values())
 
 
-def read_nodes(
-    file: str, text: str, columns: Mapping[str, str], *, is_lenient: bool = False, needs_names: bool = False
-) -> NodeTable:
-    """``needs_names`` is set if jobs name their nodes. Raises InputError."""
-    mapped = mapped_meanings(columns)
+def read_nodes(file: str, text: str, columns: Mapping[str, str]) -> NodeTable:
+    """``columns`` is the user's mapping, without its prefix. Raises InputError."""
+    mapped = mapped_meanings(mapped_fields(columns))
+    ignored = ignored_columns(columns)
     sheet = read_sheet(file, text, lambda name: name in mapped or bool(meaning_of(name) or resource_column_like(name)))
     if sheet is None:
         found = f"a first line {shorten(text.lstrip().partition(chr(10))[0], 60)!r}"
@@ -141,17 +162,10 @@ def read_nodes(
         found = f"the columns {shorten(', '.join(sheet.head.columns))!r}"
         raise InputError(found, f"a table with {', '.join(map(repr, missing))}", file, sheet.head.line)
     try:
-        meanings = meanings_of(sheet.head.columns, mapped)
+        meanings = meanings_of([name for name in sheet.head.columns if column_key(name) not in ignored], mapped)
     except InputError as error:
         raise InputError(error.found, "", file, sheet.head.line) from None
-    is_busy = any(meaning.role in (Role.STATE, Role.USED, Role.FREE) for meaning in meanings.values())
-    name = next((column for column, meaning in meanings.items() if meaning.role is Role.NAME), "")
-    if is_lenient and name and not (is_usual(name) or name in mapped):
-        cells = list(filter(None, sheet.column(name).values()))
-        # A column such as host has always left these nodes numbered, and several of them may share its value.
-        if not (needs_names or is_busy) or len(set(cells)) < len(cells):
-            del meanings[name]
-    return _Reader(sheet, meanings, mapped.keys(), is_lenient=is_lenient).table()
+    return _Reader(sheet, meanings, mapped.keys(), ignored).table()
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,31 +184,33 @@ class _Doubt:
 
 
 class _Reader:
-    def __init__(self, sheet: Sheet, meanings: Mapping[str, Meaning], mapped: Set[str], *, is_lenient: bool) -> None:
+    """``mapped`` are the columns that the user has mapped, and ``ignored`` the keys of those listed as harmless."""
+
+    def __init__(self, sheet: Sheet, meanings: Mapping[str, Meaning], mapped: Set[str], ignored: Set[str]) -> None:
         self._sheet = sheet
         self._meanings = dict(meanings)
         self._mapped = mapped
-        self._is_lenient = is_lenient
-        self._warnings: list[InputWarning] = []
+        self._ignored = ignored
         self._doubts: dict[str, _Doubt] = {}
-        self._is_trial = False
-        self._trials: dict[tuple[str, str], bool] = {}
+        self._lines_without_capacity = defaultdict[str, set[int]](set)
 
     def _is_certain(self, column: str) -> bool:
         """Return whether the column cannot be meant as a label."""
         return column in self._mapped or is_usual(column)
 
     def table(self) -> NodeTable:
+        self._resolve_names()
         name = self._column(Role.NAME)
         amounts = [column for column, meaning in self._meanings.items() if meaning.role in (*AMOUNTS, Role.COUNT)]
         sheet, skipped = without_totals(self._sheet, name, amounts, self._is_huge)
         self._sheet = sheet
-        self._check_labels()
         self._resolve_vendors()
         self._resolve_available()
-        pools = [column for column in sheet.head.columns if _POOL.search(column)]
-        if pools and not (name or self._column(Role.COUNT) or self._is_lenient):
-            raise self._error(f"with {pools[0]}, a row may add up several nodes; add a column name or count")
+        unread = self._unread_columns()
+        if not any(meaning.role in (Role.TOTAL, Role.FREE) for meaning in self._meanings.values()):
+            problem = "no column says what a node has; name one gpus, cpus or memory_gib"
+            advice = f", or add {column_option(sheet.file, unread.likely, PREFIX)}" if unread.likely else ""
+            raise self._error(problem + advice)
         groups: list[tuple[int, Node, NodeUse]] = []
         for line, row in tables.records(sheet.file, sheet.as_csv(), sheet.head, set(sheet.head.columns) - {""}):
             if isinstance(row, int):
@@ -213,11 +229,42 @@ class _Reader:
             nodes=nodes,
             use=use,
             file=sheet.file,
-            notes=(*(doubt.omission(use) for doubt in self._doubts.values()), *self._warnings, *skipped),
+            notes=(*(doubt.omission(use) for doubt in self._doubts.values()), *skipped),
             has_names=bool(name),
             has_capacities=all(stated & {(Role.TOTAL, key), (Role.USED, key)} for r, key in stated if r is Role.FREE),
-            is_lenient=self._is_lenient,
+            unread=unread,
+            unknown_capacities=tuple(self._unknown_capacities(use)),
         )
+
+    def _unread_columns(self) -> UnreadColumns:
+        sheet = self._sheet
+        harmless = harmless_columns.OF_NODES | self._ignored
+        if self._has_single_nodes:
+            harmless |= harmless_columns.OF_POOLS
+        names = unread_columns(sheet.head, sheet.rows.values(), self._meanings, harmless)
+        likely = likely_mapping(names, self._meanings.values())
+        return UnreadColumns(file=sheet.file, head=sheet.head, names=tuple(names), likely=likely)
+
+    @property
+    def _has_single_nodes(self) -> bool:
+        """Without a name or a count, a row may add up several nodes."""
+        return bool(self._column(Role.NAME) or self._column(Role.COUNT))
+
+    def _unknown_capacities(self, uses: Mapping[str, NodeUse]) -> Iterator[UnknownCapacity]:
+        for column, lines in self._lines_without_capacity.items():
+            nodes = {name for name, use in uses.items() if use.line in lines}
+            yield UnknownCapacity(resource=self._meanings[column].key, column=column, line=min(lines), nodes=nodes)
+
+    def _resolve_names(self) -> None:
+        """Several nodes may share a ``host``. The table may also list one node in several rows, one for each GPU."""
+        column = self._column(Role.NAME)
+        if not column or self._is_certain(column):
+            return
+        names = list(filter(None, self._sheet.column(column).values()))
+        if len(set(names)) < len(names):
+            self._meanings[column] = Meaning(Role.LABEL, column)
+            advice = f"if each row is a node of its own, add {self._option('ignore', column)}"
+            self._doubt(column, f"rows repeat a name in the column {column!r}, so it is only a label; {advice}")
 
     def _resolve_vendors(self) -> None:
         """``used_gpus`` refers to the GPUs of the table, which may be ``nvidia.com/gpu``."""
@@ -253,7 +300,7 @@ class _Reader:
             if is_total:
                 self._meanings[column] = self._meanings[column]._replace(role=Role.TOTAL)
             taken, other = (Role.TOTAL, Role.FREE) if is_total else (Role.FREE, Role.TOTAL)
-            option = _option(field_of(self._meanings[column]._replace(role=other)), column)
+            option = self._option(field_of(self._meanings[column]._replace(role=other)), column)
             text = f"{column} is ambiguous, and is read as the {taken.value} amount; otherwise add {option}"
             in_use = [line for line, (_, used) in zip(self._sheet.rows, pairs, strict=True) if used]
             self._note(text, in_use, may_have_more=is_total)
@@ -265,67 +312,12 @@ class _Reader:
         gpus = (row.get(column, "") for column, meaning in self._meanings.items() if is_gpu(meaning.key))
         return any((tables.whole_number(cell) or 0) * DEVICE > _MOST_GPUS for cell in gpus)
 
-    def _check_labels(self) -> None:
-        stated = resource_columns([m.key for m in self._meanings.values() if m.role in (Role.TOTAL, Role.FREE)])
-        stated |= {"count"} if self._column(Role.COUNT) else set()
-        has_use = any(meaning.role in (Role.USED, Role.FREE) for meaning in self._meanings.values())
-        numeric = []
-        for column in sorted(filter(None, self._sheet.head.columns), key=is_like_use):  # a use needs its total
-            if column in self._meanings:
-                continue
-            cells = [cell for cell in self._sheet.column(column).values() if not is_unknown(cell)]
-            number = next((cell for cell in cells if is_amount(cell) or _SHARE.match(cell)), None)
-            likely = likely_field(column, stated) if number else None
-            if likely in ("count", "gpus", "cpus", "memory_gib") and likely not in stated and is_amount(number or ""):
-                what = "a number of nodes" if likely == "count" else "a resource"
-                raise self._error(self._advice(f"{column}={number} looks like {what}", column, likely))
-            if meant := misspelt(column, _DECISIVE - set(self._sheet.head.columns)):
-                raise self._error(self._advice(f"{column} looks like a misspelling", column, meant))
-            if number and re.search("/|of ", number) and not _PLACES.fullmatch(column):
-                advice = f"write a column for each, such as used_gpus and gpus, or {self._how_to_ignore(column)}"
-                self._doubt(column, f"{column}={number} has two amounts; {advice}")
-            elif likely or (number and "%" in number):
-                advice = self._advice(f"{column}={number} looks like an amount", column, likely or "used_gpus")
-                self._doubt(column, advice)
-            elif cells and (is_like_state(column) or _are_states(cells)):
-                self._doubt(column, self._advice(f"{column}={cells[0]} looks like a state", column, "state"))
-            elif cells and is_like_use(column) and not has_use:
-                advice = f"give the amount in a column used_gpus, or {self._how_to_ignore(column)}"
-                self._doubt(column, f"{column}={shorten(cells[0])} suggests that the node is in use; {advice}")
-            elif number and not (_PLACES.fullmatch(column) or is_of_a_part(column)):
-                numeric.append(column)
-        if numeric:
-            text = f"the numbers in {sample(numeric, 8)} are labels, and limit nothing"
-            self._warnings.append(InputWarning(text, self._sheet.file, self._sheet.head.line))
-
-    def _advice(self, problem: str, column: str, likely: str) -> str:
-        if self._reads_with(likely, column):
-            advice = f"if it is that, name the column {likely}, or add {_option(likely, column)}. If not, "
-        else:
-            advice = f"give {likely} in a column of plain values, or "
-        return f"{problem}; {advice}{self._how_to_ignore(column)}"
-
-    def _how_to_ignore(self, column: str) -> str:
-        return f"add {_option('label.KEY', column)}" if self._reads_with("label.KEY", column) else "remove it"
-
-    def _reads_with(self, field: str, column: str) -> bool:
-        """Try an option before we advise it. The other columns that are not understood get their advice later."""
-        if self._is_trial:
-            return False
-        if (field, column) not in self._trials:
-            labels = {name: Meaning(Role.LABEL, name) for name in self._sheet.head.columns}
-            meanings = labels | self._meanings | mapped_meanings({field: column})
-            trial = _Reader(self._sheet, meanings, {*self._mapped, column}, is_lenient=self._is_lenient)
-            trial._is_trial = True
-            self._trials[field, column] = False
-            with contextlib.suppress(InputError):
-                self._trials[field, column] = bool(trial.table().nodes)
-        return self._trials[field, column]
+    def _option(self, field: str, column: str) -> str:
+        return column_option(self._sheet.file, {field.removeprefix("total_"): column}, PREFIX)
 
     def _doubt(self, column: str, text: str, line: int | None = None) -> None:
-        if not self._is_lenient:
-            raise self._error(text, line)
-        self._note(f"{column} is only a label: {text}", [line] if line else self._sheet.rows, key=column, line=line)
+        """Note a cell that we do not understand, or without a ``line`` the whole column."""
+        self._note(text, [line] if line else self._sheet.rows, key=column, line=line)
 
     def _note(
         self, text: str, rows: Iterable[int], *, key: str = "", line: int | None = None, may_have_more: bool = False
@@ -348,18 +340,15 @@ class _Reader:
         totals = [c for c in row if "total" in c.lower() and c not in self._mapped and c in self._meanings]
         if totals and count * len(names) > 1:
             raise InputError(f"{totals[0]} may be for one node or for all of the row; give the amount of one", "")
+        if totals and not self._has_single_nodes:
+            self._doubt(totals[0], f"with {totals[0]}, a row may add up several nodes; add a column name or count")
         amounts = self._amounts(row, line)
+        lacking = self._lacking_capacities(row, amounts)
+        for column in lacking:
+            self._lines_without_capacity[column].add(line)
+        unknown = {self._meanings[column].key for column in lacking}
+        capacity, used = _room({key: amount for key, amount in amounts.items() if key[1] not in unknown})
         state = max([NodeState.OPEN, *self._states(row, line)])
-        try:
-            capacity, used = _room(amounts)
-        except InputError as error:
-            if not self._is_lenient:
-                raise
-            capacity, used = _room({key: amount for key, amount in amounts.items() if key[0] is Role.TOTAL})
-            state = NodeState.CLOSED
-            self._note(f"{error.cause}. Such a node takes no job", [line], line=line, may_have_more=True)
-        if not capacity:
-            raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib")
         if state is NodeState.OPEN and self._lacks_use(row, capacity, used):
             state = NodeState.BUSY
         if state is NodeState.FULL and used and all(used.get(key, 0) < amount for key, amount in capacity.items()):
@@ -370,19 +359,30 @@ class _Reader:
             own = replace(node, name=each, schedulable=state is not NodeState.CLOSED)
             yield count if len(names) == 1 else 1, own, NodeUse(line, used, state)
 
+    def _lacking_capacities(self, row: Mapping[str, str], amounts: Collection[tuple[Role, str]]) -> list[str]:
+        """Return the columns that should say what this node has, but do not. A node has GPUs of only one vendor."""
+        stated = {resource for role, resource in amounts if role in (Role.TOTAL, Role.FREE)}
+        has_gpus = any(map(is_gpu, stated))
+        columns: dict[str, str] = {}
+        for column, (role, resource, _) in self._meanings.items():
+            is_stated = resource in stated or (has_gpus and is_gpu(resource)) or row.get(column, "").lower() in _NONE
+            if role in (Role.TOTAL, Role.FREE) and not is_stated:
+                columns.setdefault(resource, column)
+        return list(columns.values())
+
     def _labels(self, row: Mapping[str, str]) -> Iterator[tuple[str, str]]:
         for column, text in row.items():
             role, key, _ = self._meanings.get(column, Meaning(Role.LABEL, column))
             if role in (Role.LABEL, Role.MODEL):
                 yield key or MODEL_LABEL, text
-            if role is not Role.LABEL and not self._is_certain(column) and (self._is_lenient or role is Role.MODEL):
+            if role not in (Role.LABEL, *AMOUNTS) and not self._is_certain(column):
                 yield column, text  # selectors and scores may read it
 
     def _amounts(self, row: Mapping[str, str], line: int) -> dict[tuple[Role, str], int]:
         amounts: dict[tuple[Role, str], int] = {}
         for column, text in row.items():
             role, resource, unit = self._meanings.get(column, Meaning(Role.LABEL))
-            if role not in AMOUNTS or is_unknown(text) or text == "<none>":
+            if role not in AMOUNTS or is_unknown(text) or text in _NONE:
                 continue
             try:
                 amounts[role, resource] = self._amount(column, text, resource, unit)
@@ -398,9 +398,9 @@ class _Reader:
         role, resource, _ = self._meanings[column]
         if column in self._mapped:
             return ""
-        if resource == MEMORY and self._reads_with(in_gib := f"{role.value}_memory_gib", column):
-            return f"; or add {_option(in_gib, column)}"
-        return "" if self._is_certain(column) else f"; or {self._how_to_ignore(column)}"
+        if resource == MEMORY:
+            return f"; if it is in GiB, add {self._option(f'{role.value}_memory_gib', column)}"
+        return "" if self._is_certain(column) else f"; if it changes nothing, add {self._option('ignore', column)}"
 
     def _amount(self, column: str, text: str, resource: str, unit: str) -> int:
         if column.lower() in ("cpu", "gpu", VCORE) and not unit and (tables.whole_number(text) or 0) >= DEVICE:
@@ -470,14 +470,3 @@ def _quantity(text: str, resource: str, unit: str) -> str:
     if own and (is_decimal_for_binary or (own == "m") == (resource == MEMORY)):
         raise InputError(f"the unit of {text} does not suit the column", "")
     return found[1].replace(",", ".") + (own or unit)
-
-
-def _are_states(cells: list[str]) -> bool:
-    """Return whether all cells are states, and one of them limits the room."""
-    states = {node_state(cell) if cell[0].isalpha() else None for cell in cells}
-    return None not in states and not states <= {NodeState.OPEN, NodeState.IDLE}
-
-
-def _option(field: str, column: str) -> str:
-    field = field.replace("KEY", re.sub(r"\W+", "_", column).strip("_")).removeprefix("total_")
-    return f"--column {shlex.quote(f'{PREFIX}{field}={column}')}"

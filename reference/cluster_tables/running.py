@@ -277,7 +277,7 @@ def _pod(gang: Application, group: TaskGroup, name: str, node: str) -> RunningPo
 def _unlisted_use(
     cluster: Cluster, table: NodeTable, held: Mapping[str, Resources]
 ) -> tuple[dict[str, Resources], list[Note]]:
-    """Return what each node uses beyond the listed jobs. Raises InputError if that is unknown for GPUs."""
+    """Return what each node uses beyond the listed jobs. Raises InputError."""
     rest = {}
     unstated = defaultdict[str, set[str]](set)
     unknown: list[Node] = []
@@ -330,16 +330,14 @@ def _main_resource(node: Node) -> str:
 
 
 def _unknown_use(nodes: Sequence[Node], table: NodeTable) -> Omission:
-    """Raises InputError, unless earlier releases read the table."""
+    """Raises InputError for Slurm, whose commands can print the use."""
     noun = "GPUs" if is_gpu(_main_resource(nodes[0])) else "CPUs"
-    advice = f"give used_{noun.lower()}, or let the running jobs name their nodes"
-    if table.slurm_command:
-        advice = f"use the output of `{table.slurm_command}`"
-    text = f"it is unknown how many {noun} are in use on {sample([node.name for node in nodes], 3)}; {advice}"
+    text = f"it is unknown how many {noun} are in use on {sample([node.name for node in nodes], 3)}"
     line = table.use[nodes[0].name].line
-    if not table.is_lenient:
-        raise InputError(text, "", table.file, line)
-    warning = InputWarning(f"{text}. They count as idle", table.file, line)
+    if table.slurm_command:
+        raise InputError(f"{text}; use the output of `{table.slurm_command}`", "", table.file, line)
+    advice = f"give used_{noun.lower()}, or let the running jobs name their nodes"
+    warning = InputWarning(f"{text}, so they count as idle; {advice}", table.file, line)
     return Omission(UNKNOWN_ROOM, str(warning), used_nodes={node.name for node in nodes})
 
 

@@ -9,7 +9,7 @@ import contextlib
 import functools
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 from dataclasses import replace
 from typing import Final
 
@@ -27,9 +27,10 @@ from reference.cluster_tables.slurm_nodes import with_owners
 from reference.cluster_tables.slurm_requests import NO_ROOM, NotModelled, Request, Requests, Row, exclusive_to
 from reference.cluster_tables.states import JobState, job_state
 from reference.errors import InputError, InputWarning, sample, series, shorten
+from reference.parsing.unread_columns import unread_caveat
 from reference.simulation.traces.queues import leaves_by_name, leaves_for
 from reference.simulation.traces.read import Trace
-from reference.simulation.traces.slurm import SACCT, is_sacct, sacct_rows
+from reference.simulation.traces.slurm import SACCT, foreign_columns, is_sacct, sacct_rows
 from reference.simulation.traces.values import NoJob, is_unknown
 from reference.simulation.workload import Job, Workload
 
@@ -67,12 +68,18 @@ def is_squeue(text: str) -> bool:
     return bool(_SQUEUE_HEADER.search(text[:4096]))
 
 
-def read_slurm_jobs(file: str, text: str, cluster: Cluster, table: NodeTable) -> CurrentJobs | None:
+def read_slurm_jobs(file: str, text: str, cluster: Cluster, table: NodeTable, harmless: Set[str]) -> CurrentJobs | None:
     """Return None for another format, and for an accounting that has only ended jobs. Raises InputError."""
     if is_squeue(text):
         return _Queue(file, dict(_squeue(file, text)), cluster, table, SQUEUE).jobs()
     rows = _sacct(file, text) if is_sacct(text) else {}
-    return _Queue(file, rows, cluster, table, SACCT).jobs() if rows else None
+    if not rows:
+        return None
+    jobs = _Queue(file, rows, cluster, table, SACCT).jobs()
+    unread = foreign_columns(file, text, harmless)
+    warnings = (*jobs.trace.warnings, *unread)
+    caveats = (*jobs.trace.caveats, *map(unread_caveat, unread))
+    return replace(jobs, trace=replace(jobs.trace, warnings=warnings, caveats=caveats))
 
 
 def _squeue(file: str, text: str) -> Iterator[tuple[int, Row]]:

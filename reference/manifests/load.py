@@ -174,8 +174,10 @@ def _assembled(
 ) -> Cluster:
     if node_table is None and pod_table is None:
         return read_cluster(collection, system)
-    from reference.manifests.openb import read_gangs, read_nodes
+    from reference.manifests.openb import read_gangs, read_nodes, report_unread_columns
 
+    for table in filter(None, (node_table, pod_table)):
+        report_unread_columns(table, collection.notices)
     if node_table:
         for node, row in read_nodes(node_table, shared_gpus):
             collection.add_node(node, row)

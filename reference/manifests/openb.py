@@ -19,9 +19,12 @@ from typing import Final
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Constraints, Node, Operator, Requirement
 from reference.cluster.resources import MEMORY, VCORE, Resources
+from reference.errors import InputWarning, series
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field, ManifestError
-from reference.parsing.tables import header, rows, whole_number
+from reference.parsing.harmless_columns import OF_JOBS, OF_NODES, OF_TENANTS
+from reference.parsing.tables import cells_by_line, header, rows, whole_number
+from reference.parsing.unread_columns import column_keys, unread_caveat, unread_columns
 
 NODE_COLUMNS: Final = ("sn", "cpu_milli", "memory_mib", "gpu")
 POD_COLUMNS: Final = ("name", "cpu_milli", "memory_mib", "num_gpu")
@@ -40,6 +43,7 @@ _OPTIONAL: Final = ("model", "gpu_milli", "gpu_spec", "creation_time", "deletion
 _SPOT_NODE_COLUMNS: Final = ("node_name", "gpu_model", "gpu_capacity_num", "cpu_num")
 """The node list of Alibaba's spot GPU trace, which has no memory."""
 _KNOWN: Final = (*NODE_COLUMNS, *_SPOT_NODE_COLUMNS, *POD_COLUMNS, *_OPTIONAL)
+UNUSED_OF_PODS: Final = column_keys("qos pod_phase")
 _MIB: Final = 2**20
 _MAX_NUMBER: Final = 10**12
 
@@ -187,6 +191,17 @@ def _number(row: Field, column: str, default: int | None = None) -> int:
     if number is None or number > _MAX_NUMBER:
         raise cell.error("a whole number, 0 or more")
     return number
+
+
+def report_unread_columns(table: Table, notices: Notices) -> None:
+    """Put every gang in doubt if someone has added a column, such as ``used_gpus``, that is not harmless."""
+    head = header(table.text, _KNOWN)
+    cells = (cells for _, cells in cells_by_line(table.file, table.text, head))
+    harmless = OF_NODES if table.is_nodes else OF_JOBS | OF_TENANTS | UNUSED_OF_PODS
+    if unread := unread_columns(head, cells, _KNOWN, harmless):
+        text = f"openb's lists have no column {series(unread)}, so it is not read; remove it"
+        text += ", or give the table as --nodes" if table.is_nodes else ""
+        notices.general_caveat(unread_caveat(InputWarning(text)), table.file)
 
 
 def _rows(table: Table) -> Iterator[Field]:

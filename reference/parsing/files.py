@@ -14,11 +14,12 @@ from pathlib import Path
 from typing import IO, Final
 
 from reference.parsing.archives import Member, is_archive, members, starts_archive
-from reference.parsing.compression import MAX_BYTES, decompress, is_compressed
+from reference.parsing.compression import MAX_BYTES, blocks, decompress, is_compressed
 from reference.parsing.document import ManifestError
 from reference.parsing.pipes import kept_pipes
 
-SUFFIXES: Final = (".yaml", ".yml", ".json", ".csv", ".yaml.gz", ".yml.gz", ".json.gz", ".csv.gz")
+SUFFIXES: Final = (".yaml", ".yml", ".json", ".csv")
+_COMPRESSED_SUFFIXES: Final = (".gz", ".bz2", ".xz", ".zst")
 STDIN: Final = Path("-")
 LOG_START: Final = b"==== START logs for "
 
@@ -63,7 +64,7 @@ def find_files(paths: Sequence[Path | str], *, with_output: bool = False) -> lis
                 inside = _files_in(path, with_output)
                 if not inside:
                     what = "directory" if path.is_dir() else "archive"
-                    raise ManifestError(f"the {what} has no manifests (*{', *'.join(SUFFIXES[:4])})", "", str(path))
+                    raise ManifestError(f"the {what} has no manifests (*{', *'.join(SUFFIXES)})", "", str(path))
                 for each in inside:
                     found.setdefault(each.resolve(), (each, False))
             elif _exists(path):
@@ -104,17 +105,18 @@ def _files_in(folder: Path, with_output: bool) -> list[Path]:
 
 def _may_be_output(name: str) -> bool:
     """`kubectl cluster-info dump` writes each container's log to logs.txt, and Ray's autoscaler logs its status."""
-    return Path(name).suffix.lower() in _TEXT_SUFFIXES and Path(name).name != "logs.txt"
+    return content_suffix(name) in _TEXT_SUFFIXES and not Path(name).name.startswith("logs.txt")
 
 
 def _starts_like_input(file: Path) -> bool:
-    head = b""
-    if isinstance(file, Member):
-        head = file.content[:_HEAD_BYTES]
-    elif file.is_file():
-        with contextlib.suppress(OSError), file.open("rb") as stream:
-            head = stream.read(_HEAD_BYTES)
-    return _INPUT_START.search(_as_utf8(head)) is not None
+    if not (isinstance(file, Member) or file.is_file()):
+        return False
+    try:
+        with io.BytesIO(file.content) if isinstance(file, Member) else file.open("rb") as stream:
+            head = next(blocks(stream, str(file)), b"")[:_HEAD_BYTES]
+    except (OSError, ManifestError):
+        return False
+    return _INPUT_START.search(_as_utf8(head)[0]) is not None
 
 
 def _walk(directory: Path, is_wanted: Callable[[str], bool]) -> list[Path]:
@@ -142,12 +144,18 @@ def _walk(directory: Path, is_wanted: Callable[[str], bool]) -> list[Path]:
 
 def has_input_suffix(name: str) -> bool:
     """Return whether a file of this name is read when it is found in a directory."""
-    return name.lower().endswith(SUFFIXES)
+    return content_suffix(name) in SUFFIXES
+
+
+def content_suffix(name: str) -> str:
+    """Return the suffix without that of compression: ``.json`` for ``pods.JSON.zst``."""
+    path = Path(name.lower())
+    return Path(path.stem).suffix if path.suffix in _COMPRESSED_SUFFIXES else path.suffix
 
 
 def format_of(path: Path, text: str) -> str:
     """Return ``json``, ``yaml`` or ``csv``, from the file's suffix or else its first lines."""
-    suffix = Path(path.name.lower().removesuffix(".gz")).suffix
+    suffix = content_suffix(path.name)
     known = {".json": "json", ".yaml": "yaml", ".yml": "yaml", ".csv": "csv"}
     head = text[:1024]
     if suffix == ".json" and _YAML_KEY.match(head):
@@ -162,16 +170,22 @@ def read_text(path: Path) -> str:
 
 def read_bytes(path: Path) -> bytes:
     """Return the content of a file, decompressed, as UTF-8 without a byte order mark. Raise ManifestError."""
+    return read_with_encoding(path)[0]
+
+
+def read_with_encoding(path: Path) -> tuple[bytes, str]:
+    """Like ``read_bytes``. If the file is not Unicode, also return the encoding that we have assumed."""
     try:
         data = _stored_bytes(path)
     except OSError as error:
         raise _unreadable(path, error) from None
     if is_compressed(data):
         data = _text_only(decompress(data, str(path)), path)
-    data = _without_shell_marks(_as_utf8(data))
+    data, assumed_encoding = _as_utf8(data)
+    data = _without_shell_marks(data)
     if not data or data.isspace():
         raise EmptyFileError(f"{'standard input' if path == STDIN else 'the file'} is empty", "", str(path))
-    return data
+    return data, assumed_encoding
 
 
 def small_files(paths: Sequence[Path | str]) -> Iterator[bytes]:
@@ -210,28 +224,30 @@ def _drain(stream: IO[bytes], path: Path) -> bytes:
 def _text_only(data: bytes, path: Path) -> bytes:
     if starts_archive(data):
         raise ManifestError("an archive is read only from a file that you name", "", str(path))
-    if b"\0" in _as_utf8(data[:_HEAD_BYTES]):
+    if b"\0" in _as_utf8(data[:_HEAD_BYTES])[0]:
         raise ManifestError("the file is binary; it must be UTF-8, or UTF-16 with a byte order mark", "", str(path))
     return data
 
 
-def _as_utf8(data: bytes) -> bytes:
-    """A dump with logs, which may hold any bytes, stays as it is. So does data in no known encoding."""
+def _as_utf8(data: bytes) -> tuple[bytes, str]:
+    """Return the data and any assumed encoding. A dump with logs, or data in no known encoding, stays as it is."""
     data = data.removeprefix(codecs.BOM_UTF8)
-    if not (data.isascii() or _is_utf8(data)) and LOG_START not in data:
-        import charset_normalizer  # slow to load
+    if data.isascii() or _is_utf8(data) or LOG_START in data:
+        return data, ""
+    import charset_normalizer  # slow to load
 
-        # Names and numbers look like noise to it, so no amount of noise rules out an encoding.
-        found = charset_normalizer.from_bytes(data, cp_isolation=list(_OTHER_ENCODINGS), threshold=math.inf).best()
-        data = data if found is None else str(found).encode()
-    return data
+    # Names and numbers look like noise to it, so no amount of noise rules out an encoding.
+    found = charset_normalizer.from_bytes(data, cp_isolation=list(_OTHER_ENCODINGS), threshold=math.inf).best()
+    if found is None:
+        return data, ""
+    return str(found).encode(), "Windows-1252" if found.encoding == "cp1252" else ""
 
 
 def _is_utf8(data: bytes) -> bool:
     """Decode block by block, because the text of a large dump would take up to four times its size."""
     try:
-        blocks = (data[start : start + _BLOCK_BYTES] for start in range(0, len(data), _BLOCK_BYTES))
-        for _ in codecs.iterdecode(blocks, "utf-8"):
+        parts = (data[start : start + _BLOCK_BYTES] for start in range(0, len(data), _BLOCK_BYTES))
+        for _ in codecs.iterdecode(parts, "utf-8"):
             pass
     except UnicodeDecodeError:
         return False

@@ -22,6 +22,16 @@ _COUNTS: Final = re.compile("-|#|%|count|(byte|card|core|v?cpu|gpu|node|pod)s?")
 
 
 @dataclass(frozen=True, slots=True)
+class TableText:
+    """A table, and the name that messages give it."""
+
+    file: str
+    text: str
+    assumed_encoding: str = ""
+    """If the file is not Unicode, the encoding in which we have read it."""
+
+
+@dataclass(frozen=True, slots=True)
 class Header:
     """The row that names the columns. ``columns`` is empty if the table has no such row."""
 

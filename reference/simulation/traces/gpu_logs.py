@@ -1,15 +1,19 @@
-"""The layouts of public GPU logs: SenseTime's Helios, Shanghai AI Lab's Acme, and Alibaba's spot and openb traces."""
+"""The layouts of public GPU logs: SenseTime's Helios, Shanghai AI Lab's Acme, and Alibaba's spot and openb traces.
+
+Each reader takes the keys of the columns that are ``harmless`` besides those of its format.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Set
 from typing import Final
 
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.framework.fragmentation import DEVICE
-from reference.manifests.openb import POD_COLUMNS
+from reference.manifests.openb import POD_COLUMNS, UNUSED_OF_PODS
 from reference.parsing import tables
+from reference.parsing.unread_columns import column_keys, unread_columns, unread_warnings
 from reference.simulation.traces.columns import Column, Layout, read_layout
 from reference.simulation.traces.rows import Converted, Row
 from reference.simulation.traces.values import NoJob, Unreadable, count, instant, thousandths
@@ -24,6 +28,10 @@ _HELIOS: Final = {
     "total_cpus": Column("cpu_num"),
     "queue": Column("vc"),
 }
+_UNUSED_OF_HELIOS: Final = column_keys(
+    "user jobname type state queue gpu_time fail_time stop_time mem_per_pod_GB shared_mem_per_pod"
+)
+"""With those of Acme. Their ``queue`` is the wait."""
 _SPOT: Final = {
     "name": Column("job_name"),
     "arrival": Column("submit_time", "s"),
@@ -50,10 +58,13 @@ def _has(text: str, names: Collection[str]) -> bool:
     return set(names) <= set(tables.header(text, names).columns)
 
 
-def _read(file: str, text: str, cluster: Cluster, layout: Layout, *more: str) -> Converted:
-    names = [*(column.name for column in layout.columns.values()), *more]
+def _read(file: str, text: str, cluster: Cluster, layout: Layout, harmless: Set[str], *more: str) -> Converted:
+    """``more`` are the columns that only ``layout.prepare`` reads."""
+    names = [*layout.names, *more]
     head = tables.header(text, names)
-    return read_layout(file, tables.records(file, text, head, names), layout, cluster, head.delimiter)
+    found = read_layout(file, tables.records(file, text, head, names), layout, cluster, head.delimiter)
+    rows = (cells for _, cells in tables.cells_by_line(file, text, head))
+    return found.with_doubts(unread_warnings(file, head, unread_columns(head, rows, names, harmless)))
 
 
 def is_helios(text: str) -> bool:
@@ -61,9 +72,9 @@ def is_helios(text: str) -> bool:
     return _has(text, ("job_id", "gpu_num", "cpu_num", "node_num", "submit_time", "duration"))
 
 
-def read_helios(file: str, text: str, cluster: Cluster) -> Converted:
+def read_helios(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
     """Return a gang for each job, with a pod for each of its nodes. Raises InputError."""
-    return _read(file, text, cluster, Layout(_HELIOS, _subtract_wait), "end_time")
+    return _read(file, text, cluster, Layout(_HELIOS, _subtract_wait), harmless | _UNUSED_OF_HELIOS, "end_time")
 
 
 def _subtract_wait(row: Row) -> None:
@@ -79,13 +90,13 @@ def is_spot(text: str) -> bool:
     return _has(text, ("job_name", "cpu_request", "gpu_request", "worker_num", "submit_time", "duration"))
 
 
-def read_spot(file: str, text: str, cluster: Cluster) -> Converted:
+def read_spot(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
     """Return a gang of workers for each job, on nodes of its GPU model if nodes name theirs. Raises InputError."""
 
     def prepare(row: Row) -> None:
         row["job_type"] = "1" if row.get("job_type", "").upper() == "HP" else "0"
 
-    return _read(file, text, cluster, Layout(_SPOT, prepare, has_dates=False))
+    return _read(file, text, cluster, Layout(_SPOT, prepare, has_dates=False), harmless)
 
 
 def is_openb(text: str) -> bool:
@@ -93,7 +104,7 @@ def is_openb(text: str) -> bool:
     return _has(text, POD_COLUMNS)
 
 
-def read_openb_pods(file: str, text: str, cluster: Cluster) -> Converted:
+def read_openb_pods(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
     """Return a job for each pod. It runs as long as it was bound, or until its deletion if it never was."""
     if not _has(text, ("name", "creation_time", "deletion_time")):
         raise InputError("a pod list without times", "the columns creation_time and deletion_time", file, 1)
@@ -112,6 +123,6 @@ def read_openb_pods(file: str, text: str, cluster: Cluster) -> Converted:
         row.update(lifetime=str(max(lifetime, 1)), gpu_milli=str(gpus * share))
 
     layout = Layout(_OPENB, prepare, has_dates=False, is_sorted=True, task_group="pods")
-    found = _read(file, text, cluster, layout, "num_gpu", "scheduled_time", "deletion_time")
+    found = _read(file, text, cluster, layout, harmless | UNUSED_OF_PODS, "num_gpu", "scheduled_time", "deletion_time")
     note = f"{len(never_bound)} pods never ran: they are assumed to run from their creation to their deletion"
     return found.with_warning(note, file) if never_bound else found

@@ -1,7 +1,7 @@
-"""Recognises a column that seems to hold a count or a resource, under a name that is not read.
+"""Guesses what a column holds from its name, such as a count from ``replicas`` and GPUs from ``num_gpus``.
 
-To ignore ``num_gpus`` would let every job fit, and to ignore ``replicas`` would shrink it to one pod. Its unit is
-unknown, so the readers refuse such a column, and say which name to give it.
+A guess helps to find the header and a row of totals, and suggests an option in a message. It never decides whether a
+column is read or harmless.
 """
 
 from __future__ import annotations
@@ -10,9 +10,7 @@ import re
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from reference.cluster import MEMORY, VCORE
 from reference.errors import is_typo
-from reference.manifests.quantity import is_gpu
 
 _RESOURCE_WORDS: Final = {
     "gpus": "gpu|accelerator",
@@ -25,19 +23,12 @@ _COUNT: Final = re.compile(
     r"|(n|num|numberof)?(pods?|replicas?|workers?|members?|nodes|instances|tasks|machines|servers)"
     r"|(pod|replica|worker|member|node|instance|task)s?(count|num)"
 )
-_OTHER_WORDS: Final = frozenset(
-    {"arrival_ns", "arrival_us", "duration_ns", "duration_us", "mode", "node", "queued", "stat", "stats"}
-)
-
-
-def is_amount(text: str) -> bool:
-    """Return whether a cell is a number, with or without a short unit."""
-    return bool(re.fullmatch(r"[\d.,]+ ?[a-zA-Z]{0,3}", text))
+_NO_REQUEST: Final = re.compile("type|model|name|util|hours|time|(gpu|v)(mem|ram)")
 
 
 def is_like_count(column: str) -> bool:
     """Return whether the column seems to count pods or nodes."""
-    return bool(_COUNT.fullmatch(re.sub(r"[^a-z]", "", column.lower())))
+    return bool(_COUNT.fullmatch(_letters(column)))
 
 
 def resource_column_like(column: str) -> str | None:
@@ -45,41 +36,33 @@ def resource_column_like(column: str) -> str | None:
     return next((usual for usual, words in _RESOURCE_WORDS.items() if re.search(words, column.lower())), None)
 
 
-def misspelt(column: str, names: Collection[str]) -> str | None:
-    """Return the name that the column was probably meant to have."""
-    word = column.lower()
-    return None if word in _OTHER_WORDS else min((name for name in names if is_typo(word, name)), default=None)
-
-
-def resource_columns(resources: Collection[str]) -> set[str]:
-    """Return the usual columns of these resources."""
-    found = {"gpus": any(map(is_gpu, resources)), "cpus": VCORE in resources, "memory_gib": MEMORY in resources}
-    return {column for column, is_there in found.items() if is_there}
-
-
-def likely_mapping(columns: Sequence[str]) -> dict[str, str]:
-    """Return the ``--column`` that probably reads a table of jobs, for its user to check."""
+def likely_mapping(columns: Sequence[str], fields: Collection[str]) -> dict[str, str]:
+    """Return the ``--column`` that probably reads these columns of jobs into some of the ``fields``."""
     mapping: dict[str, str] = {}
-    for column in sorted(columns, key=lambda column: column not in ("name", "members", *_RESOURCE_WORDS)):
-        plain = re.sub(r"[^a-z]", "", column.lower())
-        usual = (
-            None
-            if re.search("type|model|name|util|hours|time|(gpu|v)(mem|ram)", plain)
-            else resource_column_like(column)
-        )
-        if usual:
-            field = "total_" * ("total" in plain) + usual.removesuffix("_gib")
-            unit = _likely_unit(plain) if usual == "memory_gib" else ":milli" * ("milli" in plain)
-            if mapping.keys().isdisjoint({field.removeprefix("total_"), f"total_{field}"}):
-                mapping.setdefault(field, column + unit)
-        elif is_like_count(column):
-            mapping.setdefault("members", column)
-        elif re.fullmatch("(job)?(name|id)|job", plain):
-            mapping.setdefault("name", column)
-        elif column in ("queue", "priority_value", "gpu_model"):
-            mapping[column.removesuffix("_value")] = column
+    for column in columns:
+        field, unit = _likely_field(column, fields)
+        taken = {name.removeprefix("total_") for name in mapping}
+        if field in fields and field.removeprefix("total_") not in taken:
+            mapping[field] = column + unit
     return mapping
 
 
-def _likely_unit(column: str) -> str:
-    return ":MiB" if re.search("mi?b", column) else ":B" if "bytes" in column else ":GiB"
+def _likely_field(column: str, fields: Collection[str]) -> tuple[str, str]:
+    """Return the field, and the suffix for its unit."""
+    letters = _letters(column)
+    for field in fields:
+        if letters == _letters(field) or is_typo(letters, _letters(field)):
+            return field, ":GiB" if "memory" in field else ""
+    if is_like_count(column):
+        return "members", ""
+    usual = resource_column_like(column)
+    if usual is None or _NO_REQUEST.search(letters):
+        return "", ""
+    total = "total_" if "total" in letters else ""
+    if usual != "memory_gib":
+        return total + usual, ":milli" if "milli" in letters else ""
+    return f"{total}memory", ":MiB" if re.search("mi?b", letters) else ":B" if "bytes" in letters else ":GiB"
+
+
+def _letters(column: str) -> str:
+    return re.sub("[^a-z]", "", column.lower())

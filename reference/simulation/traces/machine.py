@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import MEMORY, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from reference.cluster import MEMORY, Caveat, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.amounts import exact
 from reference.cluster.node import DEVICE
 from reference.errors import InputError, InputWarning, series
@@ -90,17 +90,19 @@ def node_with(capacity: Mapping[str, int], labels: Mapping[str, str]) -> Node:
     return Node("", Resources(capacity), labels, devices=cards)
 
 
-def without_other_resources(trace: Trace, cluster: Cluster, file: str) -> Trace:
+def without_other_resources(trace: Trace, cluster: Cluster, file: str, of_nodes: Sequence[Caveat]) -> Trace:
     """Remove the requests for resources that the nodes do not name, and the jobs that ask for nothing else.
 
     Every node has CPUs and memory, so nodes that state none do not limit them. Nodes that state no device have none.
+    If that leaves no job, the error repeats the caveats ``of_nodes``, which may say why.
     """
     named = {name for node in cluster.nodes for name in node.capacity}
     named.update(name for change in trace.workload.node_changes if change.node for name in change.node.capacity)
     gangs = trace.workload.gangs()
     asked = {name for app in gangs for g in app.task_groups for name, amount in g.min_resource.items() if amount}
     if asked and asked.isdisjoint(named):
-        raise InputError(f"the jobs ask only for {_names(asked)}, which the nodes do not have", "", file)
+        problem = f"the jobs ask only for {_names(asked)}, which the nodes do not have"
+        raise InputError("; ".join(dict.fromkeys([problem, *(caveat.text for caveat in of_nodes)])), "", file)
     if not (others := {name for name in asked - named if not _DEVICE.fullmatch(name)}):
         return trace
 

@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Set
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError, InputWarning, sample
+from reference.parsing import harmless_columns
 from reference.parsing.archives import is_archive, members
 from reference.parsing.document import Field, ManifestError, json_field
-from reference.parsing.files import decode, read_bytes
+from reference.parsing.files import decode, read_with_encoding
 from reference.parsing.memory import collector_paused
-from reference.simulation.traces.columns import read_mapped
+from reference.parsing.tables import TableText
+from reference.parsing.unread_columns import ignored_columns, mapped_fields
+from reference.simulation.traces.columns import AMOUNTS
 from reference.simulation.traces.gavel import is_gavel, may_be_any_table, read_gavel_with
 from reference.simulation.traces.gpu_logs import is_helios, is_openb, is_spot, read_helios, read_openb_pods, read_spot
 from reference.simulation.traces.native import read_native_trace
@@ -30,12 +33,11 @@ STEPS_PER_SECOND = 10
 
 @dataclass(frozen=True, slots=True)
 class Trace:
-    """A workload and its warnings. ``root`` (JSON) and ``rows`` (CSV) give the positions for errors."""
+    """A workload and its warnings. ``root`` (JSON) and ``lines`` (a table) give the positions for errors."""
 
     workload: Workload
     warnings: tuple[InputWarning, ...] = ()
     root: Field | None = None
-    rows: tuple[Field, ...] = ()
     skipped: int = 0
     """The number of rows that cannot be jobs."""
     has_cards: bool = False
@@ -52,8 +54,8 @@ class Trace:
             for key in problem.path:
                 place = place.child(key, place.mapping().get(key))
             return place.error(problem.EXPECTED, problem.text)
-        if self.rows and problem.part == "jobs":
-            return self.rows[problem.number].child(problem.path[-1], None).error(problem.EXPECTED, problem.text)
+        if self.lines and problem.part == "jobs":
+            return InputError(problem.text, problem.EXPECTED, file, self.lines[problem.number], where=problem.path[-1])
         return InputError(problem.text, problem.EXPECTED, file, where=problem.where)
 
 
@@ -69,7 +71,8 @@ def read_trace(
 
     ``columns`` maps the fields of a job to ``COLUMN[:UNIT]`` of any table. Raises InputError with the file and line.
     """
-    return parse_trace(*text_of(path), cluster, steps_per_second, throughputs, columns)
+    table = text_of(path)
+    return parse_trace(table.file, table.text, cluster, steps_per_second, throughputs, columns)
 
 
 def parse_trace(
@@ -85,21 +88,25 @@ def parse_trace(
 ) -> Trace:
     """Like ``read_trace``, for a result of ``text_of``.
 
-    Without ``reads_times``, gangproof's own table and one with ``columns`` need no times, and any are ignored.
+    Without ``reads_times``, a table in no public format needs no times, and any are ignored.
     Without ``has_queues``, the nodes come without a cluster that could declare a queue, so a table may name any.
     ``with_queues_of`` then adds those to the cluster.
     """
-    if throughputs is not None and (columns or not is_gavel(text)):
+    mapping = columns or {}
+    fields = mapped_fields(mapping)
+    if throughputs is not None and (fields or not is_gavel(text)):
         raise InputError("throughputs apply only to a trace in Gavel's format", "", file)
+    is_any_table = not reads_times and (not is_trace(text) or may_be_any_table(file, text))
+    is_own = bool(fields) or (throughputs is None and not _is_json(text) and (is_table(text) or is_any_table))
     with collector_paused():
-        if columns:
-            found = read_mapped(file, text, cluster, columns, reads_times=reads_times, has_queues=has_queues)
-            trace = _converted(found, has_cards=True)
+        if is_own:
+            found = read_table(file, text, cluster, mapping, reads_times=reads_times, has_queues=has_queues)
+            trace = _converted(found, has_cards=not fields.keys().isdisjoint(AMOUNTS))
         elif throughputs is None:
-            trace = _read(file, text, cluster, steps_per_second, reads_times=reads_times)
+            trace = _read_format(file, text, cluster, steps_per_second, harmless_in_logs(mapping))
         else:
             trace = _converted(read_gavel_with(file, text, cluster, throughputs))
-    takes_any = not has_queues and bool(trace.rows or columns)
+    takes_any = is_own and not has_queues
     trace = replace(trace, workload=_in_leaf_queues(trace.workload, cluster, takes_any=takes_any))
     for problem in trace.workload.problems(with_queues_of(trace.workload, cluster) if takes_any else cluster):
         raise trace.error(problem, file)
@@ -128,8 +135,8 @@ def _in_leaf_queues(workload: Workload, cluster: Cluster, *, takes_any: bool) ->
     return replace(workload, jobs=tuple(map(resolved, workload.jobs)))
 
 
-def text_of(source: Path | str) -> tuple[str, str]:
-    """Return the name and the text of a file, or of the only file in an archive."""
+def text_of(source: Path | str) -> TableText:
+    """Return the text of a file, or of the only file in an archive."""
     path, file = Path(source), str(source)
     if path.is_file() and is_archive(path):
         inside = members(path, lambda name: True)
@@ -137,15 +144,24 @@ def text_of(source: Path | str) -> tuple[str, str]:
             names = sample([str(each.relative_to(path)) for each in inside])
             raise InputError(f"the archive has {len(inside)} files ({names}); extract the trace first", "", file)
         path, file = inside[0], str(inside[0])
-    data = read_bytes(path)
+    data, encoding = read_with_encoding(path)
     if data.lstrip()[:1] == b";":  # the comments of old SWF files are in any encoding
-        data = data.decode(errors="replace").encode()
-    return file, decode(data, file)
+        return TableText(file, decode(data.decode(errors="replace").encode(), file))
+    return TableText(file, decode(data, file), encoding)
+
+
+def harmless_in_logs(mapping: Mapping[str, str]) -> frozenset[str]:
+    """Return the keys of the columns that anyone may add to a public format, and those that the user has listed."""
+    return harmless_columns.OF_JOBS | harmless_columns.OF_TENANTS | harmless_columns.OF_LOGS | ignored_columns(mapping)
+
+
+def _is_json(text: str) -> bool:
+    return text.lstrip()[:1] == "{"
 
 
 def is_trace(text: str) -> bool:
     """Return whether ``text`` has one of the formats that need no mapping."""
-    if text.lstrip()[:1] == "{":
+    if _is_json(text):
         return bool(re.search(r'"gangproof"\s*:\s*"trace/', text))
     formats = (is_openb, is_table, is_helios, is_spot, is_sacct, is_swf, is_gavel, is_sacct_without_header)
     return any(has(text) for has in formats)
@@ -162,21 +178,18 @@ def _converted(found: Converted, *, has_cards: bool = False) -> Trace:
     )
 
 
-def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, reads_times: bool) -> Trace:
-    if text.lstrip()[:1] == "{":
+def _read_format(file: str, text: str, cluster: Cluster, steps_per_second: int, harmless: Set[str]) -> Trace:
+    if _is_json(text):
         root = json_field(text, file)
         return Trace(read_native_trace(root), root=root)
     if is_openb(text):
-        return _converted(read_openb_pods(file, text, cluster), has_cards=True)
-    if is_table(text) or not (reads_times or (is_trace(text) and not may_be_any_table(file, text))):
-        found, rows = read_table(file, text, cluster, reads_times=reads_times)
-        return replace(_converted(found), rows=rows)
+        return _converted(read_openb_pods(file, text, cluster, harmless), has_cards=True)
     if is_helios(text):
-        return _converted(read_helios(file, text, cluster))
+        return _converted(read_helios(file, text, cluster, harmless))
     if is_spot(text):
-        return _converted(read_spot(file, text, cluster), has_cards=True)
+        return _converted(read_spot(file, text, cluster, harmless), has_cards=True)
     if is_sacct(text):
-        return _converted(read_sacct(file, text, cluster))
+        return _converted(read_sacct(file, text, cluster, harmless))
     if is_swf(text):
         return _converted(read_swf(file, text, cluster))
     if is_gavel(text):

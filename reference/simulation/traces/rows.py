@@ -3,42 +3,35 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, TypeVar
 
 from reference.cluster import Application, Caveat, Cluster, Effect, TaskGroup
 from reference.errors import InputError, InputWarning, shorten
+from reference.parsing.unread_columns import unread_caveat
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
-from reference.simulation.traces.values import (
-    Ambiguous,
-    NoJob,
-    Unit,
-    Unreadable,
-    refuse_grouped_digits,
-    refuse_unit,
-    without_unit,
-)
+from reference.simulation.traces.values import Ambiguous, NoJob, Unreadable, refuse_grouped_digits
 from reference.simulation.workload import Job, Workload
 
 R = TypeVar("R")
 Row = dict[str, str]
 UNREADABLE_ROWS: Final = "unreadable rows"
-UNREAD_COLUMN: Final = "unread column"
 NO_REQUEST: Final = "it asks for no resources"
 
 
 @dataclass(frozen=True, slots=True)
 class Submission:
-    """The job of a row. ``tenant`` may name a queue."""
+    """The job of a row. ``tenant`` may name a queue. ``name`` is None if the table has no names."""
 
-    name: str
+    name: str | None
     task_groups: tuple[TaskGroup, ...]
     arrival: int
     duration: int
     tenant: str = ""
     priority: int = 0
     requested: int | None = None
+    weight: int = 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,10 +49,10 @@ class Converted:
         """Return the same with one more warning."""
         return replace(self, warnings=(*self.warnings, InputWarning(text, file)))
 
-    def with_doubt(self, text: str, file: str) -> Converted:
-        """Return the same with something left out that may keep any job from starting."""
-        caveat = Caveat(UNREAD_COLUMN, str(InputWarning(text, file)), is_about_input=True)
-        return replace(self.with_warning(text, file), caveats=(*self.caveats, caveat))
+    def with_doubts(self, warnings: Sequence[InputWarning]) -> Converted:
+        """Return the same with these warnings about columns, which put every job in doubt."""
+        caveats = (*self.caveats, *map(unread_caveat, warnings))
+        return replace(self, warnings=(*self.warnings, *warnings), caveats=caveats)
 
     def with_assumption(self, text: str, file: str) -> Converted:
         """Return the same with a way in which the jobs differ from those of the log. The answer lists it."""
@@ -115,25 +108,6 @@ def whole_row(record: Row | int, numbers: Iterable[str], delimiter: str) -> Row:
     return record
 
 
-def prepare_waiting_job(row: Row, requests: Mapping[str, tuple[str, Unit]], members: str) -> None:
-    """Fill the empty cells of a job that only waits. Unlike a log, its table should lose no row to a unit.
-
-    ``requests`` has the resource and the unit of each column.
-    """
-    refuse_unit(row.get(members, ""), members)
-    for column, (resource, unit) in requests.items():
-        row[column] = without_unit(row[column], column, resource, unit)
-    fill_empty_requests(row, requests)
-    if row.get(members) == "":
-        row[members] = "1"
-
-
-def fill_empty_requests(row: Row, requests: Collection[str]) -> None:
-    """An empty amount is 0, unless the row has none at all."""
-    if any(row[column] for column in requests):
-        row.update((column, "0") for column in requests if not row[column])
-
-
 def convert(
     file: str,
     rows: Iterable[tuple[int, R]],
@@ -152,7 +126,10 @@ def convert(
     found: dict[str, Submission] = {}
     lines: dict[str, int] = {}
     skipped, repeats = Skipped(file, is_log=is_log), []
+    line_before_first = None
     for line, row in rows:
+        if line_before_first is None:
+            line_before_first = line - 1
         try:
             job = read(row)
         except NoJob as error:
@@ -160,11 +137,13 @@ def convert(
             continue
         if job.name in found:  # a requeued job has several rows
             repeats.append(line)
-        name = job.name if job.name and job.name not in found else f"{job.name}@line-{line}"
+        name = f"job-{line - line_before_first}" if job.name is None else job.name
+        if not name or name in found:
+            name += f"@line-{line}"
         found[name], lines[name] = job, line
     warnings = skipped.warnings(len(found))
     if not found:
-        raise InputError("no row can be a job: the trace is empty", "", file, 1)
+        raise InputError("the table has no jobs", "", file, 1)
     if repeats:
         text = f"{len(repeats):,} of {len(found):,} jobs repeat an earlier name, this one first; each is a separate job"
         warnings += (InputWarning(text, file, repeats[0]),)
@@ -175,12 +154,12 @@ def convert(
     others = round_robin_queues(cluster)
     tenants = {job.tenant for job in found.values() if job.tenant}
     unknown = {tenant for tenant in tenants if tenant.lower() not in named}
-    if unknown and not keeps_queues and (len(tenants) > 1 or _has_queue_rules(cluster)):
+    if unknown and not keeps_queues and (len(tenants) > 1 or has_queue_rules(cluster)):
         warnings += (InputWarning(unknown_queues_text(unknown, cluster), file),)
     jobs = []
     for number, (name, job) in enumerate(found.items()):
         queue = (job.tenant if keeps_queues else named.get(job.tenant.lower())) or next(others)
-        application = Application(name, queue, job.task_groups, number, priority=job.priority)
+        application = Application(name, queue, job.task_groups, number, job.weight, priority=job.priority)
         durations = (job.duration,) * len(job.task_groups)
         jobs.append(Job(application, job.arrival - start, durations, requested_ms=job.requested))
     return Converted(
@@ -192,6 +171,6 @@ def convert(
     )
 
 
-def _has_queue_rules(cluster: Cluster) -> bool:
+def has_queue_rules(cluster: Cluster) -> bool:
     """Return whether it can matter to which queue a single tenant's jobs go."""
     return len(cluster.queues.leaves()) > 1 or any(queue.maximum or queue.max_applications for queue in cluster.queues)

@@ -5,15 +5,15 @@ from __future__ import annotations
 import functools
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Set
 from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final
 
 from reference.cluster import Cluster
-from reference.errors import InputError
-from reference.manifests.openb import MODEL_LABEL
+from reference.errors import InputError, InputWarning
 from reference.parsing import tables
+from reference.parsing.unread_columns import column_keys, unread_columns, unread_warnings
 from reference.simulation.traces.columns import Column, Layout, find_header, read_layout
 from reference.simulation.traces.rows import Converted, Row
 from reference.simulation.traces.sacct_rows import sacct_records
@@ -58,6 +58,22 @@ _NAMES: Final = (
     *(column.name for each in _CHOICES.values() for column in each),
     *(*_TRES, "AllocGRES", "State", "NodeList", "Exclusive", *_IGNORED, *_RANKS),
 )
+_UNUSED: Final = column_keys(
+    """
+    Account AdminComment AssocID AveCPU AveCPUFreq AveDiskRead AveDiskWrite AvePages AveRSS AveVMSize BlockID Cluster
+    Comment ConsumedEnergy ConsumedEnergyRaw Container CPUTime CPUTimeRAW DBIndex DerivedExitCode ExitCode Extra
+    FailedNode Flags GID Group JobName Layout Licenses MaxDiskRead MaxDiskReadNode MaxDiskReadTask MaxDiskWrite
+    MaxDiskWriteNode MaxDiskWriteTask MaxPages MaxPagesNode MaxPagesTask MaxRSS MaxRSSNode MaxRSSTask MaxVMSize
+    MaxVMSizeNode MaxVMSizeTask McsLabel MinCPU MinCPUNode MinCPUTask NTasks OriginalSLUID OverSubscribe Planned
+    PlannedCPU PlannedCPURAW QOSRAW QOSREQ Reason ReqCPUFreq ReqCPUFreqGov ReqCPUFreqMax ReqCPUFreqMin ReqReservation
+    ReservationId Reserved Restarts ResvCPU ResvCPURAW SegmentSize SLUID StdErr StdIn StdOut SubmitLine SystemComment
+    SystemCPU TotalCPU TRESUsageInAve TRESUsageInMax TRESUsageInMaxNode TRESUsageInMaxTask TRESUsageInMin
+    TRESUsageInMinNode TRESUsageInMinTask TRESUsageInTot TRESUsageOutAve TRESUsageOutMax TRESUsageOutMaxNode
+    TRESUsageOutMaxTask TRESUsageOutMin TRESUsageOutMinNode TRESUsageOutMinTask TRESUsageOutTot UID User UserCPU WCKey
+    WCKeyID WorkDir
+    """
+)
+"""The other columns that sacct can print."""
 _FIXED_WIDTH: Final = re.compile(r".*\bJobID.*\n-+( -+)+ *\n")
 _JOB_ID: Final = re.compile(r"[0-9]+([_+.]\S+)?")
 _TIME_OR_STATE: Final = re.compile(
@@ -101,7 +117,14 @@ def sacct_rows(file: str, text: str) -> Iterable[tuple[int, Row | int]]:
     return sacct_records(text, head, _NAMES) if is_unquoted else tables.records(file, text, head, _NAMES)
 
 
-def read_sacct(file: str, text: str, cluster: Cluster) -> Converted:
+def foreign_columns(file: str, text: str, harmless: Set[str]) -> list[InputWarning]:
+    """Return a warning if someone has added a column that sacct does not print, and that is not ``harmless``."""
+    head = find_header(text, _NAMES)
+    rows = [head.columns]  # free text may shift the cells, so every column with a name counts as filled
+    return unread_warnings(file, head, unread_columns(head, rows, _NAMES, harmless | _UNUSED))
+
+
+def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
     """Return the jobs that have ended, without their steps. Raises InputError."""
     head = find_header(text, _NAMES)
     columns = {field: each for field, some in _CHOICES.items() for each in reversed(some) if each.name in head.columns}
@@ -114,7 +137,7 @@ def read_sacct(file: str, text: str, cluster: Cluster) -> Converted:
     ):
         if not is_given:
             raise InputError(lack, f"the output of {SACCT}", file, head.line)
-    rows = _Rows(_IN_TRES | columns, cluster)
+    rows = _Rows(_IN_TRES | columns)
     found = read_layout(file, sacct_rows(file, text), Layout(rows.columns, rows.prepare), cluster, head.delimiter)
     lacking = "memory" if "AllocGRES" in head.columns else "GPUs or memory"
     if not has_tres:
@@ -125,20 +148,19 @@ def read_sacct(file: str, text: str, cluster: Cluster) -> Converted:
         )
     for note in rows.notes():
         found = found.with_assumption(note, file)
+    found = found.with_doubts(foreign_columns(file, text, harmless))
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
 
 
 class _Rows:
     """Rewrites the cells of each row for ``read_layout``, and counts what it leaves out."""
 
-    def __init__(self, columns: Mapping[str, Column], cluster: Cluster) -> None:
+    def __init__(self, columns: Mapping[str, Column]) -> None:
         self.columns = columns
         self.without_tres = 0
         self._seen: set[object] = set()
         self._ignored: Counter[str] = Counter()
         self._ranks: dict[str, set[str]] = {column: set() for column in _RANKS}
-        models = {node.labels[MODEL_LABEL] for node in cluster.nodes if MODEL_LABEL in node.labels}
-        self._models = {model.lower(): model for model in sorted(models)}
 
     def prepare(self, row: Row) -> None:
         if "." in (name := row[self.columns["name"].name]):
@@ -167,8 +189,7 @@ class _Rows:
             request |= _gres(row["AllocGRES"])
         if row.get("ReqTRES"):  # AllocTRES has the type that a job got, even if any would do
             request["gpu_model"] = tres_fields(row["ReqTRES"], "ReqTRES")["gpu_model"]
-        types = request.get("gpu_model", "").split("|")
-        return request | {"gpu_model": "|".join(self._models.get(name, name) for name in types)}
+        return request
 
     def _counts(self, row: Row) -> dict[str, str]:
         """Return the request of a job without TRES. Slurm 14 has none, and its jobs stay in the database."""

@@ -1,344 +1,316 @@
-"""Reads gangproof's own CSV trace.
+"""Reads a table of jobs in no public format, with or without ``--column``, for one placement or for a simulation.
 
-It has one job per line, with the columns ``NEEDED`` and any of ``OPTIONAL``. Any other column of amounts is a member's
-request in base units, and ``cpu`` means ``vcore``. A column of ``_WHOLE_UNITS`` may replace the one in base units.
+A field comes from the column that the user has mapped to it, or else from the column with its usual name:
 
-An empty amount is 0, and jobs that only wait need neither times nor names. A column that looks like one that we read is
-refused with the name that it should have. One that seems to choose among the nodes puts its jobs in doubt.
+    job    members  n  owner  tp        with --column name=job,gpus=n
+    train  2        4  ann    8
+
+``job`` and ``n`` are mapped, and ``members`` is usual. The rule of ``unread_columns`` judges the others: ``owner`` is
+harmless, and ``tp`` puts the answer in doubt. A column may also be named after a resource, and is then in base units.
 """
 
 from __future__ import annotations
 
+import csv
 import re
-import shlex
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
 
-from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
-from reference.cluster.node import Constraints, Toleration
-from reference.errors import InputError, InputWarning, sample, shorten
-from reference.framework.fragmentation import gpu_resource
+from reference.cluster import MEMORY, PODS, VCORE, Cluster
+from reference.errors import InputError, InputWarning, shorten
+from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.manifests.openb import GPU
-from reference.manifests.quantity import INT64_MAX, base_name, is_gpu
-from reference.parsing import tables
-from reference.parsing.document import Field, ManifestError, row_field
-from reference.simulation.traces.columns import read_mapped
-from reference.simulation.traces.gpu_models import ModelColumn, model_column
-from reference.simulation.traces.lookalikes import (
-    is_amount,
-    is_like_count,
-    likely_mapping,
-    misspelt,
-    resource_column_like,
-    resource_columns,
+from reference.manifests.quantity import base_name, is_gpu
+from reference.parsing import harmless_columns, tables
+from reference.parsing.unread_columns import (
+    column_key,
+    column_option,
+    ignored_columns,
+    mapped_fields,
+    unread_columns,
+    unread_warnings,
 )
-from reference.simulation.traces.queues import round_robin_queues
-from reference.simulation.traces.rows import (
-    Converted,
-    Row,
-    Skipped,
-    fill_empty_requests,
-    prepare_waiting_job,
-    whole_row,
+from reference.simulation.traces import values
+from reference.simulation.traces.columns import (
+    AMOUNTS,
+    FIELDS,
+    TIMES,
+    Column,
+    Layout,
+    Request,
+    find_header,
+    parse_columns,
+    read_layout,
 )
-from reference.simulation.traces.unread_columns import doubts_about_columns, doubts_about_priority
-from reference.simulation.traces.values import (
-    Ambiguous,
-    NoJob,
-    Unreadable,
-    amount,
-    count,
-    estimate,
-    refuse_grouped_digits,
-    without_spaces,
-)
-from reference.simulation.workload import Job, Workload
+from reference.simulation.traces.gpu_models import GpuModels, models_in
+from reference.simulation.traces.lookalikes import likely_mapping
+from reference.simulation.traces.rows import Converted, Row, has_queue_rules
+from reference.simulation.traces.swf import is_swf, swf_lines
 
-NEEDED = ("name", "arrival_ms", "duration_ms")
-OPTIONAL = ("members", "min_members", "topology", "queue", "weight", "priority_value", "node_selector", "tolerations")
-_LABEL = re.compile(r"(?i)|#|.* .*|(.*_)?(id|index|row|number|priority|year|time|timestamp|ms)")
-"""Columns that may hold numbers but are not resources."""
-_TIMES = ("arrival_ms", "duration_ms", "requested_ms")
-_NO_DURATION = "its duration is 0"
-"""Such a row is harmless. Any other that is skipped would have taken room."""
-_WHOLE_UNITS = {
-    "arrival_s": ("arrival_ms", 1000),
-    "duration_s": ("duration_ms", 1000),
-    "requested_s": ("requested_ms", 1000),
-    "cpus": (VCORE, 1000),
-    "gpus": (GPU, 1000),
-    "memory_gib": (MEMORY, 2**30),
-    "memory_mib": (MEMORY, 2**20),
+_PLAIN: Final = ("name", "members", "min_members", "topology", "queue", "weight", "node_selector", "tolerations")
+USUAL: Final = {
+    **{name: (name, "") for name in (*_PLAIN, "cpus", "gpus")},
+    "priority_value": ("priority", ""),
+    "memory_gib": ("memory", "GiB"),
+    "memory_mib": ("memory", "MiB"),
+    **{f"{time}_{unit}": (time, unit) for time in ("arrival", "duration", "requested") for unit in ("ms", "s")},
 }
+"""The field and the unit of each usual column. Of two columns for one field, the first here is read."""
+_OF_MODELS: Final = ("gpumodel", "gputype", "gpuproduct", "accelerator", "acceleratortype", "model")
+"""The keys of the usual columns for the field ``gpu_model``."""
+_DEVICE_COLUMN: Final = re.compile(r"(gres|[\w-]+(\.[\w-]+)+)/.+")
+"""Such as ``example.com/fpga`` or Slurm's ``gres/nvme``."""
+_MIB: Final = 2**20
 
-_DECISIVE = (*_WHOLE_UNITS, *OPTIONAL, "nodes", "state")
-"""Without one of these columns, a table gives another answer."""
 
-_Sources = Mapping[str, tuple[str, int]]
-"""For each time and resource, its column and the size of that column's unit."""
+@dataclass(frozen=True, slots=True)
+class _Table:
+    file: str
+    text: str
+    head: tables.Header
+
+    def rows(self) -> Iterator[list[str]]:
+        return (cells for _, cells in tables.cells_by_line(self.file, self.text, self.head))
+
+    def cells(self, column: str) -> set[str]:
+        index = self.head.columns.index(column)
+        return {cells[index] for cells in self.rows() if index < len(cells)}
+
+    def error(self, text: str) -> InputError:
+        return InputError(text, "", self.file, max(self.head.line, 1))
 
 
 def is_table(text: str) -> bool:
-    """Return whether ``text`` has the header of gangproof's own CSV trace."""
-    columns = tables.header(text, (*NEEDED, *_WHOLE_UNITS)).columns
-    return set(NEEDED) <= {_WHOLE_UNITS[each][0] if each in _WHOLE_UNITS else each for each in columns}
+    """Return whether ``text`` has a header with the usual columns of a trace."""
+    fields = {USUAL[column][0] for column in tables.header(text, USUAL).columns if column in USUAL}
+    return {"name", "arrival", "duration"} <= fields
 
 
-def read_table(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tuple[Converted, tuple[Field, ...]]:
-    """Return the jobs in file order, and the row of each. Raises InputError."""
-    queues, skipped = round_robin_queues(cluster), Skipped(file, is_log=reads_times)
-    head, sources, models, notes = _columns(file, text, cluster, reads_times=reads_times)
-    numbers = ["members", *(column for column, _ in sources.values())]
-    units = {column: (name, unit) for name, (column, unit) in sources.items() if name not in _TIMES}
-    shared = [*OPTIONAL, *units, *([models.name] if models else [])]
-    limit, limit_unit = sources.get("requested_ms", ("", 1))
-    jobs, rows = dict[int, Job](), list[Field]()
-    names, repeats = set[str](), list[str]()
-    gangs: dict[object, Application] = {}  # most rows differ only in their names and times
-    for line, record in tables.records(file, text, head, {"name", *shared, *numbers}):
-        try:
-            row = whole_row(record, numbers, head.delimiter)
-            if not row.setdefault("name", f"job-{line - head.line}"):
-                raise Unreadable("it has no name")
-            arrival, duration = 0, 1
-            if reads_times:
-                arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"])
-                if not duration:
-                    raise NoJob(_NO_DURATION)
-                fill_empty_requests(row, units)
-            else:
-                prepare_waiting_job(row, units, "members")
-            requested = estimate(row[limit], limit, "ms" if limit_unit == 1 else "s") if limit else None
-            key = tuple(map(row.get, shared))
-            like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources, models))
-        except NoJob as error:
-            skipped.add(line, error if error.cause == _NO_DURATION else error.as_unreadable())
-            continue
-        if row["name"] in names and not reads_times:
-            repeats.append(row["name"])
-            row["name"] += f"@line-{line}"
-        names.add(row["name"])
-        queue = like.queue or next(queues)
-        application = Application(row["name"], queue, like.task_groups, len(jobs), like.weight, priority=like.priority)
-        jobs[line] = Job(application, arrival, (duration,), requested_ms=requested)
-        rows.append(row_field(file, line, row))
-    requests = [each.task_groups[0].min_resource for each in gangs.values()]
-    if not reads_times:
-        _refuse_wrong_units(sources, requests, cluster, file, head.line)
-    notes += _unit_notes(sources, requests, cluster)
-    if repeats:
-        notes.append(f"rows repeat the name {sample(list(dict.fromkeys(repeats)), 3)}; each is a separate job")
-    warnings = (*(InputWarning(note, file, head.line) for note in notes), *skipped.warnings(len(jobs)))
-    unread = [column for column in head.columns if column not in ("name", *shared, *numbers)]
-    unread = [column for column in unread if head.columns.count(column) == 1 and not _LABEL.fullmatch(column)]
-    caveats = (
-        *skipped.caveats(len(jobs)),
-        *doubts_about_columns(file, text, head, unread, jobs, cluster),
-        *doubts_about_priority(file, text, head, jobs),
+def read_table(
+    file: str, text: str, cluster: Cluster, mapping: Mapping[str, str], *, reads_times: bool, has_queues: bool
+) -> Converted:
+    """Return the jobs in file order. Without ``has_queues``, they may name any queue. Raises InputError."""
+    given = parse_columns(mapped_fields(mapping))
+    mapped = {field: column for field, column in given.items() if reads_times or field not in TIMES}
+    capacities = [node.capacity for node in cluster.nodes] + [kind.capacity for kind in cluster.node_types]
+    offered = {name for capacity in capacities for name in capacity} - {PODS}  # a column "pods" rather counts them
+    resources = {"cpu", GPU, VCORE, MEMORY, *offered}
+    table = _find_table(file, text, [column.name for column in mapped.values()], resources)
+
+    ignored = ignored_columns(mapping) | {column_key(column.name) for column in given.values()}
+    free = [column for column in table.head.columns if column_key(column) not in ignored]
+    columns = _usual_columns(free, mapped, offered, reads_times=reads_times) | mapped
+    columns = _with_gpu_model(table, free, columns, GpuModels.of(cluster))
+    requests = _requests(table, [name for name in free if name in resources or _DEVICE_COLUMN.fullmatch(name)])
+    taken = {_resource_of(field, cluster) for field in columns if field in AMOUNTS}
+    requests = {resource: request for resource, request in requests.items() if resource not in taken}
+
+    is_foreign = not mapped.keys().isdisjoint(AMOUNTS)  # such as the export of another system, with its own habits
+    layout = Layout(
+        columns,
+        requests=requests,
+        has_dates="arrival" in mapped,
+        task_group="workers" if is_foreign else "members",
+        is_log=reads_times,
+        has_only_jobs=not is_foreign,
+        keeps_queues=not (is_foreign and has_queues),
     )
-    workload = Workload(tuple(jobs.values()))
-    return Converted(workload, warnings, skipped.causes.total(), lines=tuple(jobs), caveats=caveats), tuple(rows)
+    _refuse_lacking_fields(table, layout, reads_times=reads_times)
+    layout = replace(layout, prepare=_Cells(layout, mapped, cluster).prepare)
+    found = read_layout(
+        file, tables.records(file, table.text, table.head, layout.names), layout, cluster, table.head.delimiter
+    )
+    found = _with_wrong_units(found, table, layout, cluster)
+
+    harmless = _harmless(table, layout, cluster) - {column_key(column.name) for column in mapped.values()}
+    harmless |= ignored_columns(mapping)
+    harmless |= {column_key(column.name) for field, column in given.items() if field not in mapped}
+    harmless |= {column_key(name) for name, (field, _) in USUAL.items() if field in mapped and field in columns}
+    free_fields = [field for field in FIELDS if field not in (*columns, *mapped, *TIMES)]
+    rows = () if is_swf(text) else table.rows()  # the other fields of that public format are harmless
+    unread = unread_columns(table.head, rows, layout.names, harmless)
+    return found.with_doubts(unread_warnings(file, table.head, unread, likely_mapping(unread, free_fields)))
 
 
-def _columns(
-    file: str, text: str, cluster: Cluster, *, reads_times: bool
-) -> tuple[tables.Header, _Sources, ModelColumn | None, list[str]]:
-    """Return the header, what its columns hold, and a note on each column that is ignored."""
-    offered = {name for each in cluster.nodes for name in each.capacity}
-    offered |= {name for each in cluster.node_types for name in each.capacity}
-    amounts = [*_TIMES, "cpu", GPU, VCORE, MEMORY, *sorted(offered)]
-    known = ["name", *OPTIONAL, *_WHOLE_UNITS, *amounts]
-    head = tables.header(text, known) if reads_times else _header_without_times(file, text, cluster, known)
-    if {"cpu", VCORE} <= set(head.columns):
-        raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, head.line)
-    for column in head.columns:
-        if column not in known and (meant := misspelt(column, {*_DECISIVE} - {*head.columns})):
-            raise InputError(f"the column {column!r} is not read; name it {meant}, or remove it", "", file, head.line)
-    notes: list[str] = []
-    if models := model_column(file, text, head, cluster):
-        known.append(models.name)
-        notes += models.notes()
-    others = [c for c in head.columns if c not in known and head.columns.count(c) == 1 and not _LABEL.fullmatch(c)]
+def _find_table(file: str, text: str, mapped: Collection[str], resources: Collection[str]) -> _Table:
+    """Find the header. Prefer a row with several known names, because a title above the table may have one."""
+    if mapped and all(name.isdigit() for name in mapped):
+        table = _without_header(file, text)
+    else:
+        heads = (find_header(text, [*USUAL, *resources, *mapped], least) for least in (3, 2, 1))
+        head = next((head for head in heads if head.columns), None)
+        if head is None:
+            first_line = text.lstrip().partition("\n")[0]
+            head = tables.Header(tuple(cell.strip(' "') for cell in re.split("[,;\t]", first_line)))
+        table = _Table(file, text, head)
+    if missing := sorted(set(mapped) - set(table.head.columns)):
+        found = f"the columns {shorten(', '.join(table.head.columns))!r}"
+        raise InputError(found, f"a table with {', '.join(map(repr, missing))}", file, max(table.head.line, 1))
+    return table
+
+
+def _without_header(file: str, text: str) -> _Table:
+    """The columns are 1, 2 and so on."""
+    first_line = text.lstrip().partition("\n")[0]
+    delimiter = max(",;\t|", key=first_line.count)
+    if is_swf(text) or delimiter not in first_line:  # the further fields of SWF may hold commas
+        text = "\n".join("\t".join(cells) for _, cells in swf_lines(text))
+        first_line = text.lstrip().partition("\n")[0]
+        delimiter = "\t"
+    width = len(next(csv.reader(first_line[: 2**16].splitlines(), delimiter=delimiter), []))
+    return _Table(file, text, tables.Header(tuple(str(number) for number in range(1, width + 1)), 0, delimiter))
+
+
+def _usual_columns(
+    free: Collection[str], mapped: Collection[str], offered: Collection[str], *, reads_times: bool
+) -> dict[str, Column]:
+    """Beside a mapped total, a column such as ``cpus`` may be a total too, so it is not read as that of one pod."""
+    left_out = set(AMOUNTS) if any(field.startswith("total_") for field in mapped) else set()
     if not reads_times:
-        others = [column for column in others if "/" in column]
-    if others:
-        for _, row in tables.records(file, text, head, others):
-            if not isinstance(row, int):
-                others = [c for c in others if "/" in c or tables.whole_number(without_spaces(row[c])) is not None]
-    sources = {base_name(c): (c, 1) for c in head.columns if c in (*amounts, *others)}
-    for column in head.columns:
-        if column in _WHOLE_UNITS and column not in offered:
-            name, unit = _WHOLE_UNITS[column]
-            name = gpu_resource(cluster.nodes) or GPU if name == GPU else name
-            if sources.setdefault(name, (column, unit))[0] != column:
-                notes.append(f"ignoring the column {column!r}: using {sources[name][0]!r}")
-    ignored = [column for column in head.columns if column and column not in (*known, *others)]
-    understood = [name for name in sources if name not in others or "/" in name]
-    lacking = resource_columns(offered) - resource_columns(understood)
-    if reads_times:
-        _refuse_lookalikes(file, text, head, known, lacking, lambda: "")
-        notes += [f"ignoring the column {column!r}: it is not a resource" for column in ignored]
-        return head, sources, models, notes
-    sources = {name: source for name, source in sources.items() if name not in _TIMES}
-    if not sources:
-        raise _no_request(file, text, cluster, head.columns, head.line)
-    sources |= _with_kubernetes_units(file, text, head, sources)
-    _refuse_lookalikes(file, text, head, known, lacking, lambda: _mapping_advice(file, text, cluster, head.columns))
-    if ignored:
-        notes.append(f"ignoring the column{'s' * (len(ignored) > 1)} {sample(ignored, 8)}")
-    if "gpu_model" in ignored:
-        notes.append("gpu_model selects no nodes, because none of its values is the model of a node")
-    return head, sources, models, notes
+        left_out.update(TIMES)
+    if {"start", "end"} <= set(mapped):
+        left_out.add("duration")
+    columns: dict[str, Column] = {}
+    for name, (field, unit) in USUAL.items():
+        if name in free and name not in offered and field not in left_out:
+            columns.setdefault(field, Column(name, unit))
+    return columns
 
 
-def _with_kubernetes_units(file: str, text: str, head: tables.Header, sources: _Sources) -> _Sources:
+def _with_gpu_model(
+    table: _Table, free: Collection[str], columns: Mapping[str, Column], models: GpuModels
+) -> dict[str, Column]:
+    """Models cannot be read unless the nodes state theirs.
+
+    A column ``model`` may name neural networks, and ``gpu_type`` may say "shared". So a usual column is read only if a
+    cell names a node's model, or if it is about GPUs and has a name such as T4, which then waits for ever.
+    """
+    if not models.offered:
+        return {field: column for field, column in columns.items() if field != "gpu_model"}
+    for name in (name for key in _OF_MODELS for name in free if column_key(name) == key):
+        asked = "|".join(table.cells(name))
+        names_gpus = column_key(name) != "model" and re.search(r"(?i)[a-z] ?\d", asked)
+        if names_gpus or models.missing(asked) != models_in(asked):
+            return {"gpu_model": Column(name), **columns}
+    return dict(columns)
+
+
+def _requests(table: _Table, columns: Collection[str]) -> dict[str, Request]:
     """Beside ``500m``, a plain 2 in the column ``cpu`` is two CPUs, and not two thousandths."""
-    columns = {
-        column: name for name, (column, unit) in sources.items() if unit == 1 and (name == VCORE or is_gpu(name))
-    }
-    rows = (row for _, row in tables.records(file, text, head, columns) if not isinstance(row, int))
-    return {columns[column]: (column, 1000) for row in rows for column in columns if row[column].endswith("m")}
+    requests: dict[str, Request] = {}
+    for column in columns:
+        resource = base_name(column)
+        has_millis = (resource == VCORE or is_gpu(resource)) and any(cell.endswith("m") for cell in table.cells(column))
+        requests.setdefault(resource, Request(column, DEVICE if has_millis else 1))
+    return requests
 
 
-def _header_without_times(file: str, text: str, cluster: Cluster, known: Sequence[str]) -> tables.Header:
-    """Prefer a row with several known names, because a title above the table may have one."""
-    heads = (tables.header(text, known, least) for least in (3, 2, 1))
-    if (head := next((head for head in heads if head.columns), None)) is None:
-        first = text.lstrip().partition("\n")[0]
-        raise _no_request(file, text, cluster, [cell.strip(' "') for cell in re.split("[,;\t]", first)], 1)
-    return head
+def _resource_of(field: str, cluster: Cluster) -> str:
+    return {"cpus": VCORE, "memory": MEMORY}.get(field.removeprefix("total_")) or gpu_resource(cluster.nodes) or GPU
 
 
-def _refuse_lookalikes(
-    file: str, text: str, head: tables.Header, known: Sequence[str], lacking: set[str], or_else: Callable[[], str]
-) -> None:
-    """Raise InputError for a column of amounts that seems to stand for members, or for a column in ``lacking``."""
-    advice = {}
-    for column in head.columns:
-        if column in known:
-            continue
-        if is_like_count(column) and "members" not in head.columns:
-            advice[column] = "if it counts the pods of a job, name it members"
-        elif (usual := resource_column_like(column)) in lacking:
-            advice[column] = f"if it is what a pod asks for, name it {usual}"
-    if not advice:
+def _refuse_lacking_fields(table: _Table, layout: Layout, *, reads_times: bool) -> None:
+    fields = layout.columns.keys()
+    if reads_times and "arrival" not in fields:
+        raise table.error("a job needs a column for its arrival; name one arrival_s, or add --column arrival=COLUMN:s")
+    if reads_times and not ("duration" in fields or {"start", "end"} <= fields):
+        raise table.error("a job needs a column duration_s, or --column for its duration, or for start and end")
+    if layout.requests or not fields.isdisjoint(AMOUNTS):
         return
-    for _, row in tables.records(file, text, head, advice):
-        for column, what_to_do in advice.items():
-            if not isinstance(row, int) and is_amount(row[column]):
-                problem = f"the column {column!r} is not read; {what_to_do}{or_else()}. If not, remove it"
-                raise InputError(problem, "", file, head.line)
+    names = table.head.columns
+    likely = likely_mapping([name for name in names if name not in layout.names], [*AMOUNTS, "members"])
+    if any(map(str.isdigit, names)):
+        advice = ". Without a header, give the position of each column, as in --column name=1,gpus=2"
+    elif likely.keys().isdisjoint(AMOUNTS):
+        advice = ", or map yours, as in --column gpus=COLUMN,members=COLUMN"
+    else:
+        advice = f", or add {column_option(table.file, likely)}"
+    problem = f"none of the columns {shorten(', '.join(names))!r} says what a pod asks for"
+    raise table.error(f"{problem}; name one gpus, cpus or memory_gib{advice}")
 
 
-def _mapping_advice(file: str, text: str, cluster: Cluster, columns: Sequence[str]) -> str:
-    """A mapping reads only the columns that it names, so it is no advice for a table with rules that it lacks."""
-    mapping = likely_mapping(columns)
-    if mapping.keys() <= {"name", "members", "queue", "gpu_model"} or set(columns) & set(OPTIONAL) - {
-        *mapping.values()
-    }:
-        return ""
-    try:
-        read_mapped(file, text, cluster, mapping, reads_times=False)
-    except InputError as error:
-        return f", and correct its cells: {error.cause}"
-    option = shlex.quote(",".join(f"{field}={column}" for field, column in mapping.items()))
-    return f", or add --column {option}"
+class _Cells:
+    """Brings the cells that people type into the form that ``read_layout`` reads.
+
+    An empty amount is 0, empty members are 1, and ``64Gi`` has its own unit. In a mapped column of a log, an empty cell
+    is rather a value that was lost.
+    """
+
+    def __init__(self, layout: Layout, mapped: Collection[str], cluster: Cluster) -> None:
+        self._layout = layout
+        typed = {field: column for field, column in layout.columns.items() if not (layout.is_log and field in mapped)}
+        self._amounts: dict[str, tuple[str, values.Unit]] = {
+            column.name: (_resource_of(field, cluster), AMOUNTS[field][column.unit])
+            for field, column in typed.items()
+            if field in AMOUNTS
+        }
+        self._amounts |= {request.column: (resource, request.unit) for resource, request in layout.requests.items()}
+        self._all_amounts = [*self._amounts, *(layout.columns[field].name for field in mapped if field in AMOUNTS)]
+        self._members = typed["members"].name if "members" in typed else ""
+        self._in_base_units = [request.column for request in layout.requests.values() if request.unit == 1]
+        self._in_base_units += [own.name for field, own in typed.items() if own.unit == "ms" and field != "requested"]
+        self._name = layout.columns["name"].name if layout.has_only_jobs and "name" in layout.columns else ""
+
+    def prepare(self, row: Row) -> None:
+        """Raises NoJob."""
+        if self._name and not row[self._name]:
+            raise values.Unreadable("it has no name")
+        has_amount = any(row[column] for column in self._all_amounts)
+        for column, (resource, unit) in self._amounts.items():
+            if has_amount and not row[column]:
+                row[column] = "0"
+            elif not row[column].isdigit():
+                row[column] = values.without_unit(row[column], column, resource, unit)
+        if self._members:
+            if not self._layout.is_log:
+                values.refuse_unit(row[self._members], self._members)
+            row[self._members] = str(values.whole(row[self._members] or "1", self._members, 1))
+        for column in self._in_base_units:
+            values.whole(row[column], column)
 
 
-def _no_request(file: str, text: str, cluster: Cluster, columns: Sequence[str], line: int) -> InputError:
-    mapping = (
-        _mapping_advice(file, text, cluster, columns) or ", or map yours, as in --column gpus=COLUMN,members=COLUMN"
-    )
-    if any(map(str.isdigit, columns)):
-        mapping = ". Without a header, give the position of each column, as in --column name=1,gpus=2"
-    problem = f"none of the columns {shorten(', '.join(columns))!r} says what a pod asks for"
-    return InputError(f"{problem}; name one gpus, cpus or memory_gib{mapping}", "", file, line)
-
-
-def _refuse_wrong_units(
-    sources: _Sources, requests: Sequence[Resources], cluster: Cluster, file: str, line: int
-) -> None:
-    """Raise InputError for a column in base units of which no amount is plausible."""
-    offered = {name for node in cluster.nodes for name in node.capacity}
-    for name, (column, unit) in sources.items():
-        asked = [request[name] for request in requests if request.amount(name)]
-        if unit != 1 or not asked or name not in offered or max(asked) >= (2**20 if name == MEMORY else 1000):
+def _with_wrong_units(found: Converted, table: _Table, layout: Layout, cluster: Cluster) -> Converted:
+    """A column in base units whose amounts are all tiny is probably in whole units. Only a log is still answered."""
+    groups = [group for gang in found.workload.gangs() for group in gang.task_groups] if layout.requests else []
+    for resource, (column, unit) in layout.requests.items():
+        asked = {group.min_resource.amount(resource) for group in groups} - {0}
+        plausible = _MIB if resource == MEMORY else DEVICE
+        capacity = max((node.capacity.amount(resource) for node in cluster.nodes), default=0)
+        if unit != 1 or not asked or not max(asked) < plausible <= capacity:
             continue
-        if advice := _unit_advice(name, column, min(asked)):
-            raise InputError(advice, "", file, line)
-
-
-def _unit_advice(name: str, column: str, least: int) -> str | None:
-    """Return what to write, if the smallest amount of a column in base units looks like whole units."""
-    if name == MEMORY and least < 2**20:
-        return f"the column {column!r} is in bytes, so {least} is almost nothing; name it memory_gib or memory_mib"
-    if least < 100 and (is_gpu(name) or name == VCORE):
-        what = "CPU" if name == VCORE else "GPU"
-        advice = f"for whole {what}s, name it {what.lower()}s"
-        return f"the column {column!r} is in thousandths, so {least} means 0.{least:03} of a {what}; {advice}"
-    return None
-
-
-def _unit_notes(sources: _Sources, requests: Sequence[Resources], cluster: Cluster) -> Iterator[str]:
-    """Yield a note on each column in base units whose amounts are so small that they look like whole units."""
-    for name, (column, unit) in sources.items():
-        asked = [each[name] for each in requests if each.amount(name)]
-        capacity = max((node.capacity.amount(name) for node in cluster.nodes), default=0)
-        if unit != 1 or not asked or 1000 * (least := min(asked)) > capacity:
+        least = min(asked)
+        if resource == MEMORY:
+            text = f"is in bytes, so {least} is almost nothing; name it memory_gib or memory_mib"
+        elif least < DEVICE // 10 and (resource == VCORE or is_gpu(resource)):
+            noun = "CPU" if resource == VCORE else "GPU"
+            text = f"is in thousandths, so {least} means 0.{least:03} of a {noun}; "
+            text += f"for whole {noun}s, name it {noun.lower()}s"
+        else:
             continue
-        if (name != VCORE or max(asked) < 1000) and (advice := _unit_advice(name, column, least)):
-            yield advice
+        if not layout.is_log:
+            raise table.error(f"the column {column!r} {text}")
+        found = found.with_doubts([InputWarning(f"the column {column!r} {text}", table.file, table.head.line)])
+    return found
 
 
-def _gang(row: Row, sources: _Sources, models: ModelColumn | None) -> Application:
-    """Return the gang of a row, without its name."""
-    asked = {name: _amount(row, *source) for name, source in sources.items() if name not in _TIMES}
-    size = _whole(row, "members", 1, 1)
-    least = _whole(row, "min_members", 1, size)
-    if least > size:
-        raise Unreadable("min_members is above members", row["min_members"])
-    keys = tuple(dict.fromkeys(_words(row, "topology")))
-    near = (TopologyConstraint(keys),) if keys else ()
-    rules = _constraints(row)
-    if models and any(amount and is_gpu(name) for name, amount in asked.items()):
-        rules = models.restrict(rules, row[models.name])
-    group = TaskGroup("members", least, Resources(asked), rules, size if least < size else None, near)
-    weight, priority = _whole(row, "weight", 0, 1), _priority(row)
-    return Application("", row.get("queue", ""), (group,), weight=weight, priority=priority)
+def _harmless(table: _Table, layout: Layout, cluster: Cluster) -> set[str]:
+    """Return the keys of the columns that change no answer on this cluster.
 
-
-def _priority(row: Row) -> int:
-    """As in Kubernetes, it may be negative."""
-    text = row.get("priority_value", "")
-    if text.startswith("-"):
-        return -count(text.removeprefix("-"), "priority_value")
-    return _whole(row, "priority_value", 0, 0)
-
-
-def _constraints(row: Row) -> Constraints:
-    pairs = [each.partition("=") for each in _words(row, "node_selector")]
-    if not all(key and sign for key, sign, _ in pairs):
-        raise Unreadable("node_selector is not labels such as pool=a100, with spaces between", row["node_selector"])
-    tolerations = tuple(Toleration(key, True) for key in _words(row, "tolerations"))
-    return Constraints(tuple(sorted({(key, value) for key, _, value in pairs})), tolerations)
-
-
-def _words(row: Row, column: str) -> list[str]:
-    """No label or taint has a comma."""
-    return row.get(column, "").replace(",", " ").split()
-
-
-def _amount(row: Row, column: str, unit: int) -> int:
-    return _whole(row, column, 0) if unit == 1 else amount(row[column], column, unit)
-
-
-def _whole(row: Row, column: str, least: int, default: int | None = None) -> int:
-    text = row.get(column, "")
-    if not text and default is not None:
-        return default
-    number = tables.whole_number(without_spaces(text))
-    if number is None or not least <= number <= INT64_MAX:
-        refuse_grouped_digits(text, column)
-        if number is None and re.fullmatch(r"[0-9]*[.,][0-9]+", text):
-            raise Ambiguous(f"{column} needs whole numbers; only {', '.join(_WHOLE_UNITS)} take fractions", text)
-        raise Unreadable(f"{column} is not a whole number, {least} or more", text)
-    return number
+    A column that is also a label by which the nodes differ, such as ``team``, may choose among them.
+    """
+    harmless = set(harmless_columns.OF_JOBS)
+    harmless |= harmless_columns.OF_LOGS if layout.is_log else harmless_columns.OF_WAITING_JOBS
+    if "queue" in layout.columns or not has_queue_rules(cluster):
+        harmless |= harmless_columns.OF_TENANTS
+    ranks = (column for column in table.head.columns if column_key(column) in harmless_columns.OF_RANKS)
+    harmless |= {column_key(column) for column in ranks if len(table.cells(column)) == 1 and not cluster.gangs()}
+    if GpuModels.of(cluster).offered:
+        harmless.discard("model")
+    labels = {key for node in cluster.nodes for key in node.labels if column_key(key) in harmless}
+    for key in labels:
+        values_of_nodes = {node.labels.get(key) for node in cluster.nodes}
+        columns = [column for column in table.head.columns if column_key(column) == column_key(key)]
+        if len(values_of_nodes) > 1 and any(table.cells(column) & values_of_nodes for column in columns):
+            harmless.discard(column_key(key))
+    return harmless

@@ -10,6 +10,7 @@ from typing import Final
 
 from reference.cluster import MEMORY, VCORE
 from reference.manifests.quantity import is_gpu
+from reference.parsing import tables
 
 Unit = int | Decimal
 """The size of a unit in base units: milliseconds, bytes, or thousandths of a CPU or GPU."""
@@ -148,10 +149,21 @@ def thousandths(text: str, what: str, least: int = 0) -> int:
 
 def count(text: str, what: str, least: int = 0) -> int:
     """Read a whole number. Raises NoJob."""
-    whole, rest = divmod(amount(text, what, 1000, least), 1000)
+    number, rest = divmod(amount(text, what, 1000, least), 1000)
     if rest:
         raise Unreadable(f"{what} is not a whole number", text)
-    return whole
+    return number
+
+
+def whole(text: str, what: str, least: int = 0) -> int:
+    """Like ``count``, for a number that people type, in which ``1.500`` may mean thousands. Raises NoJob."""
+    number = tables.whole_number(without_spaces(text))
+    if number is None or not least <= number <= _MAX_AMOUNT:
+        refuse_grouped_digits(text, what)
+        if number is None and re.fullmatch(r"[0-9]*[.,][0-9]+", text):
+            raise Ambiguous(f"{what} needs whole numbers; columns such as gpus and duration_s take fractions", text)
+        raise Unreadable(f"{what} is not a whole number, {least} or more", text)
+    return number
 
 
 def span(text: str, what: str, unit: str) -> int:

@@ -45,7 +45,9 @@ def simulate(folder: Path, *columns: str) -> int:
     return run(["simulate", str(EXAMPLE), "--policy", "first-fit", "--trace", str(trace), "--json"])
 
 
-@pytest.mark.parametrize(("column", "runs"), [("vcore", True), ("cpu", True), ("CPU", True), ("fpga", False)])
+@pytest.mark.parametrize(
+    ("column", "runs"), [("vcore", True), ("cpu", True), ("CPU", True), ("example.com/fpga", False)]
+)
 def test_a_job_runs_or_its_resource_is_named(capsys: Capture, tmp_path: Path, column: str, runs: bool) -> None:
     assert simulate(tmp_path, column) == 0
     said = json.loads(capsys.readouterr().out)
@@ -53,14 +55,14 @@ def test_a_job_runs_or_its_resource_is_named(capsys: Capture, tmp_path: Path, co
     assert any(f"no node has {column!r}" in each for each in said["warnings"]) != runs
 
 
-def test_a_column_that_looks_like_cpus_is_refused(capsys: Capture, tmp_path: Path) -> None:
+def test_a_trace_without_a_request_is_refused_with_the_likely_mapping(capsys: Capture, tmp_path: Path) -> None:
     assert simulate(tmp_path, "cores") == 2
-    assert "name it cpus" in capsys.readouterr().err
+    assert "--column cpus=cores" in capsys.readouterr().err
 
 
-def test_cpu_and_vcore_are_one_column(capsys: Capture, tmp_path: Path) -> None:
-    assert simulate(tmp_path, "cpu", "vcore") == 2
-    assert "the same resource" in capsys.readouterr().err
+def test_a_second_column_for_one_resource_is_a_doubt(capsys: Capture, tmp_path: Path) -> None:
+    assert simulate(tmp_path, "cpu", "vcore") == 3
+    assert "'vcore' is not read" in capsys.readouterr().out
 
 
 def test_a_scenario_needs_no_upstream(capsys: Capture, tmp_path: Path) -> None:

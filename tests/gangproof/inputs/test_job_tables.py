@@ -85,11 +85,11 @@ def test_a_table_in_memory_is_read_like_its_file(table, jobs, nodes):
     assert first_fit(jobs, nodes).snapshot == first_fit(table()).snapshot
 
 
-def test_any_columns_can_be_mapped_and_an_unmapped_one_is_named(table):
+def test_any_columns_can_be_mapped_and_the_usual_ones_are_still_read(table):
     path = table(CSV.replace("name", "job").replace("gpus", "n"))
     result = first_fit(path, columns={"name": "job", "gpus": "n"})
     assert result.placement.admitted == FIRST_THREE
-    assert "--column members=members" in result.warnings[0]
+    assert (result.warnings, result.doubts) == ((), {})
 
 
 def test_a_missing_amount_is_zero_and_place_starts_a_job_without_gpus():
@@ -134,21 +134,14 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         ([{"name": "a", "gpu": 8}], NODES, "name it gpus"),
         ([{"name": "a", "gpu": 16}], NODES, "name it gpus"),
         ([{"name": "a", "gpus": 1, "memory": 64}], "1:gpu=8,memory=1Ti", "name it memory_gib"),
-        ([{"name": "a", "num_gpu": 8}], NODES, "--column name=name,gpus=num_gpu"),
+        ([{"name": "a", "num_gpu": 8}], NODES, "'gpus': 'num_gpu'"),
         ([{"job": "a", "n": 8}], NODES, "--column gpus=COLUMN"),
-        ([{"name": "a", "replicas": 4, "gpus": 8}], NODES, "name it members"),
         ("jobs.xlsx", NODES, "as CSV"),
         (JOBS, (), "needs nodes"),
         (JOBS, [{"gpu": 8000}], "name the column gpus"),
-        (JOBS, [{"num_gpu": 8, "cpus": 64}], "name the column gpus"),
-        (JOBS, [{"gpus": 8, "Cores": 64}], "name the column cpus"),
-        (JOBS, [{"gpus": 8, "ram": "512 GB"}], "give memory_gib in a column"),
+        (JOBS, [{"num_gpu": 8, "cpus": 64}], "'nodes.gpus': 'num_gpu'"),
         (JOBS, [{"name": "a", "size": 8}], "gpus, cpus or memory_gib"),
         (JOBS, [{"name": "a", "gpus": 8}] * 2, "two nodes"),
-        ([{"num_gpus": 16, "cpus": 1}], "1:gpu=8,cpu=8", "name it gpus"),
-        ([{"gpus": 1, "Memory (GB)": 600}], "1:gpu=8,memory=64Gi", "name it memory_gib"),
-        ([{"gpus": 1, "# Nodes": 4}], NODES, "name it members"),
-        (JOBS, [{"gpus": 8, "num_nodes": 4}], "name the column count"),
         (JOBS, [{"gpus": 8, "gpu": 4}], "second column"),
         ([{"gpus": 1, "cpus": "50%"}, {"gpus": 1, "cpus": 2}], NODES, "cpus needs plain numbers"),
         ([{"gpus": 1, "members": "4 pods"}, {"gpus": 1}], NODES, "members needs plain numbers"),
@@ -185,19 +178,9 @@ def test_the_advice_names_no_command_that_cannot_read_the_table():
     assert "explain-pending" not in str(gangproof.compare(JOBS, "first-fit", nodes="1:gpu=3", witness=False))
 
 
-def test_a_column_that_cannot_change_the_answer_is_only_ignored():
-    jobs = [{"gpus": 1, "gpu_memory": 80, "ram": 64, "score": 3, "nodes": "a b"}]
-    assert first_fit(jobs, "1:gpu=8,cpu=8").placement.admitted == ("job-1",)
-
-
 def test_the_columns_of_nodes_may_have_any_case():
     nodes = first_fit(JOBS, [{"Name": "dgx", "Count": 2, "GPUs ": 8}]).snapshot.nodes
     assert [node.name for node in nodes] == ["dgx-1", "dgx-2"]
-
-
-def test_a_mapping_names_every_column_that_it_leaves_out():
-    (warning,) = first_fit([{"n": 1, "replicas": 4}], columns={"gpus": "n"}).warnings
-    assert "not replicas" in warning
 
 
 def test_mapped_columns_have_the_same_rules_for_empty_cells_and_units():
@@ -386,27 +369,6 @@ def test_a_contradicting_unit_a_job_without_amounts_and_a_lost_header_are_refuse
         first_fit(table(text))
 
 
-@pytest.mark.parametrize(
-    ("column", "cell", "doubted"),
-    [("pool", "x", ["a"]), ("selector", "pool=x", ["a"]), ("vram", 80, ["a"]), ("pool", "mine", []), ("site", "s", [])],
-)
-def test_an_unread_column_that_may_choose_nodes_is_a_doubt_for_its_rows(column, cell, doubted):
-    nodes = [
-        {"gpus": 8, "memory_gib": 9, "pool": pool, "vram": vram, "site": "s"} for pool, vram in [("x", 40), ("y", 80)]
-    ]
-    jobs = [{"name": "a", "gpus": 1, "memory_gib": 1, column: cell}, {"name": "b", "gpus": 1}]
-    assert list(first_fit(jobs, nodes).doubts) == list(gangproof.place(jobs, nodes=nodes).doubts) == doubted
-
-
-@pytest.mark.parametrize(
-    ("more", "is_in_doubt"),
-    [({"members": 3}, True), ({"members": 1}, False), ({"memory_gib": 9}, False), ({"cpus": 9}, True)],
-)
-def test_a_mapping_that_forgets_a_usual_column_is_a_doubt(more, is_in_doubt):
-    result = first_fit([{"n": 8, **more}], "2:gpu=8,cpu=8", columns={"gpus": "n"})
-    assert bool(result.doubts) == is_in_doubt
-
-
 ROW = {"name": "a", "arrival_s": 0, "duration_s": 5, "gpus": 8}
 
 
@@ -416,12 +378,8 @@ def test_a_trace_reads_its_cells_and_columns_like_a_table_of_waiting_jobs():
 
     only_cpus = {**ROW, "name": "b", "gpus": None, "cpus": 1}
     assert [job.name for job in simulated(ROW, only_cpus).run.jobs] == ["a", "b"]
-    assert simulated(
-        ROW, only_cpus, columns={"arrival": "arrival_s:s", "duration": "duration_s:s", "gpus": "gpus"}
-    ).doubts
     assert not simulated(ROW, {**ROW, "name": "b", "duration_s": 0}).doubts
-    with pytest.raises(UserError, match="replicas"):
-        simulated({**ROW, "replicas": 2})
+    assert simulated({**ROW, "replicas": 2}).doubts
 
 
 def test_a_dataframe_takes_groups_beside_it_and_gives_throughputs(table):

@@ -44,7 +44,6 @@ def test_use_counts_once(scheduled, jobs, nodes, free):
         ("name,gpus,nodes\na,1,\nb,many,n1\n", ":3: gpus is not a number"),
         ("name,members,gpus\na,1,1\nb,2-4,8\n", ":3: members is not a whole number"),
         ("name,gpus\na,1\nb\n", ":3: it has another number of values"),
-        ("name,memebrs,gpus\na,2,1\n", "name it members"),
         ("name,gpus,state\na,1,running\n", ":2: the job runs, but names no nodes"),
         ("name,gpus,state,node\na,1,pending,n1\n", ":2: the job waits"),
         ("name,gpus,memory_gib\na,1,64G\n", "memory_gib needs plain numbers"),
@@ -62,12 +61,12 @@ NAMED = [{"name": name, "gpus": 8} for name in ("n1", "n2")]
 @pytest.mark.parametrize(
     ("cells", "starts", "warning"),
     [
-        ([{"host": "login1"}, {"host": "login1"}], ("a", "b"), "ignoring the column host"),
-        ([{"nodes": "g1"}, {"nodes": "g2"}], ("a", "b"), "ignoring the column nodes"),
+        ([{"host": "login1"}, {"host": "login1"}], ("a", "b"), "'host' is not read"),
+        ([{"nodes": "g1"}, {"nodes": "g2"}], ("a", "b"), "a runs on g1"),
         ([{"node": "n1"}, {"node": "n1"}], ("a", "b"), "b overfills n1"),
         ([{"node": "n1", "status": "approved"}, {}], ("a", "b"), "status=approved"),
         ([{"node": "n1"}, {"node": "g1"}], (), "b on g1"),
-        ([{"host": "login1", "nodes": "n1"}, {"host": "login1"}], ("b",), "ignoring the column host"),
+        ([{"host": "login1", "nodes": "n1"}, {"host": "login1"}], ("b",), "'host' is not read"),
     ],
 )
 def test_a_row_runs_only_if_the_input_can_say_so(cells, starts, warning):
@@ -138,8 +137,8 @@ def test_a_model_may_be_absent_or_a_word_of_a_longer_name(scheduled, column, cel
 
 
 def test_a_listed_job_does_not_fill_an_empty_cell_of_use(scheduled):
-    with pytest.raises(UserError, match="unknown how many GPUs are in use on n1"):
-        scheduled("name,gpus,node\na,2,n1\n", "name,gpus,used_gpus\nn1,8,\nn2,8,1\n")
+    result = scheduled("name,gpus,node\na,2,n1\nb,1,\n", "name,gpus,used_gpus\nn1,8,\nn2,8,1\n")
+    assert "unknown how many GPUs are in use on n1" in result.doubts["b"]
 
 
 @pytest.mark.parametrize("column", ["job_state", "ST"])

@@ -1,5 +1,6 @@
 """A table of nodes says what is in use, and a column that we do not understand is never idle room."""
 
+import json
 import re
 import shlex
 
@@ -70,59 +71,69 @@ def test_a_list_of_names_is_several_nodes(scheduled):
 @pytest.mark.parametrize(
     ("nodes", "cause"),
     [
-        ("name,gpus,gpu_util\nn1,8,40%\n", ":1: gpu_util=40% looks like an amount"),
-        ("name,gpus,used\nn1,8,3\n", "nodes.used_gpus=used"),
-        ("name,gpus,gpus_in_use\nn1,8,3/8\n", ":2: gpus_in_use"),
-        ("name,gpus,slots\nn1,8,2 of 8 free\n", "two amounts"),
-        ("name,gpus,mode\nn1,8,up\nn2,8,down\n", "nodes.state=mode"),
-        ("name,gpus,state\nn1,8,idle\nn2,8,sleepy\n", ":3: state=sleepy"),
-        ("name,gpus,state\nn1,8,idle\nn2,8,mixed\n", ":3: it is unknown how many GPUs"),
-        ("name,gpus,used_gpus\nn1,8,0\nn2,8,\n", ":3: it is unknown how many GPUs"),
-        ("name,gpus,cpus,used_cpus\nn1,8,64,8\n", "unknown how many GPUs"),
         ("name,gpus,used_gpus\nn1,8,9\n", ":2: the node has more in use"),
-        ("pool,free_gpus\nh100,41\n", "add up several nodes"),
         ("count,total_gpus\n4,32\n", "for one node or for all"),
         ("name,gpus,memory_gib\nn1,8,512GB\n", "unit of 512GB"),
         ("name,gpus\nn1,8\nn1,8\n", ":3: two nodes"),
         ("name,gpus\nn[1-999999],8\n", "100,000 nodes"),
         ("name,gpus\n", "no nodes"),
+        ("name,num_gpus\nn1,8\n", "nodes.gpus=num_gpus"),
+        ("name,gpus\nn1,n/a\n", "no number for n1"),
+        ("name  gpus\nn1    8\n\nrack 2:\nn2    8\n", ":4: rows follow"),
+    ],
+)
+def test_what_cannot_be_true_is_refused(scheduled, nodes, cause):
+    with pytest.raises(UserError, match=re.escape(cause)):
+        scheduled(JOB, nodes)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "cause"),
+    [
+        ("name,gpus,gpu_util\nn1,8,40%\n", "nodes.ignore=gpu_util"),
+        ("name,gpus,used\nn1,8,3\n", "nodes.used_gpus=used"),
+        ("name,gpus,gpus_in_use\nn1,8,3/8\n", ":2: gpus_in_use"),
+        ("name,gpus,slots\nn1,8,2 of 8 free\n", "'slots'"),
+        ("name,gpus,mode\nn1,8,up\nn2,8,down\n", "'mode'"),
+        ("name,gpus,state\nn1,8,idle\nn2,8,sleepy\n", ":3: state=sleepy"),
+        ("name,gpus,state\nn1,8,idle\nn2,8,mixed\n", ":3: it is unknown how many GPUs"),
+        ("name,gpus,used_gpus\nn1,8,0\nn2,8,\n", ":3: it is unknown how many GPUs"),
+        ("name,gpus,cpus,used_cpus\nn1,8,64,8\n", "unknown how many GPUs"),
+        ("pool,free_gpus\nh100,41\n", "'pool'"),
+        ("model,total_gpus\nh100,40\n", "add up several nodes"),
+        ("host,gpus\nh,8\nh,8\n", "repeat a name"),
         ("name,nvidia.com/gpu,used_gpus\nn1,8,0\nn2,8,\n", ":3: it is unknown how many GPUs"),
         ("name,nvidia.com/gpu,amd.com/gpu,free_gpus\nn1,8,,3\n", "does not say which"),
         ("name,gpus,state\nn1,8,idle\nn2,8,\n", ":3: it is unknown how many GPUs"),
         ("name,gpus,ready\nn1,8,true\nn2,8,\n", ":3: ready is empty"),
         ('name,gpus,used_gpus\nn1,8,"0,1"\n', "list of cards"),
-        ("name,gpus,in_use\nn1,8,yes\n", "nodes.label.in_use"),
-        ("name,gpus,running_jobs\nn1,8,train\nn2,8,\n", "nodes.label.running_jobs"),
-        ("name,gpus,mode\nn1,8,busy\nn2,8,idle\n", "nodes.state=mode"),
-        ("name  gpus\nn1    8\n\nrack 2:\nn2    8\n", ":4: rows follow"),
+        ("name,gpus,in_use\nn1,8,yes\n", "'in_use'"),
+        ("name,gpus,running_jobs\nn1,8,train\nn2,8,\n", "'running_jobs'"),
     ],
 )
-def test_what_is_not_understood_is_refused(scheduled, nodes, cause):
-    with pytest.raises(UserError, match=re.escape(cause)):
-        scheduled(JOB, nodes)
+def test_what_is_not_understood_is_a_doubt(scheduled, nodes, cause):
+    assert cause in scheduled(JOB, nodes).doubts["a"]
+
+
+@pytest.mark.parametrize("cell", ["", "n/a", "-"])
+def test_a_capacity_without_a_number_is_a_doubt_for_the_jobs_that_may_need_it(scheduled, cell):
+    jobs = "name,members,gpus,memory_gib\nwide,2,4,256\nhuge,3,8,\nsmall,1,1,1\n"
+    result = scheduled(jobs, f"name,gpus,memory_gib\nn1,4,1024\nn2,4,{cell}\n")
+    assert list(result.doubts) == ["wide"]
+    assert list(scheduled(jobs, f"name,gpus,memory_gib\nn1,4,{cell}\n").doubts) == ["small"]
+    assert not scheduled(jobs, "name,gpus,memory_gib\nn1,4,1024\nn2,<none>,0\n").doubts
 
 
 def test_the_advised_options_read_the_tables(tmp_path, capsys):
     (tmp_path / "jobs.csv").write_text("job,replicas,num_gpus\ntrain,2,5\n")
     (tmp_path / "nodes.csv").write_text("name,num_gpus,used\nn1,8,3\nn2,8,4\n")
     command = ["schedule", str(tmp_path / "jobs.csv"), "--nodes", str(tmp_path / "nodes.csv"), "--json"]
-    for _ in range(3):
+    for _ in range(2):
         assert run(command) == 2
         command += shlex.split(re.search(r"--column \S*\w", " ".join(capsys.readouterr().err.split()))[0])
     run(command)
-    assert '"admitted": []' in capsys.readouterr().out.replace('":[', '": [')
-
-
-@pytest.mark.parametrize(
-    "nodes",
-    ["gpus,gpu_util\n8,40%", "gpus,load\n8,12.5", "gpus,cpu_load\n8,3", "num_gpus\n8", "gpus,used_mem\n8,5"],
-)
-def test_no_advised_option_fails_too(scheduled, nodes):
-    with pytest.raises(UserError) as refusal:
-        scheduled(JOB, nodes)
-    options = re.findall(r"--column (\S+)=(\w+)", str(refusal.value))
-    assert options
-    assert all(scheduled(JOB, nodes, columns={field: column}).placement.admitted for field, column in options)
+    answer = json.loads(capsys.readouterr().out)
+    assert (answer["admitted"], answer["doubts"]) == ([], {})
 
 
 @pytest.mark.parametrize(
@@ -159,19 +170,10 @@ def test_an_added_node_does_not_get_the_memory_of_a_node_without_gpus(tmp_path):
     assert "512Gi" in " ".join(result.warnings)
 
 
-@pytest.mark.parametrize(
-    "cells", [{"host": "h", "state": "idle"}, {"gpu_total": 8}, {"used_gpus": 9}, {"free_gpus": 9}], ids=str
-)
-def test_in_python_a_column_that_cannot_be_true_is_no_error(cells):
-    nodes = [{"gpus": 8, **cells}] * 2 + [{"gpus": 8, **{name: 0 for name in cells if name.startswith("used")}}]
-    assert gangproof.schedule([{"gpus": 1}], "first-fit", nodes=nodes).snapshot.nodes[2].schedulable
-
-
-def test_in_python_a_doubtful_column_stays_a_label_with_a_warning():
-    nodes = [{"host": "a", "gpus": 8, "load": 0.5, "status": "sleepy", "rack": 1}]
-    result = gangproof.schedule([{"gpus": 1, "node_selector": "status=sleepy"}], "first-fit", nodes=nodes)
-    assert result.placement.admitted
-    assert [re.search(r"(\w+) is only a label", warning)[1] for warning in result.warnings] == ["load", "status"]
+def test_a_state_that_is_not_understood_stays_a_label():
+    nodes = [{"host": "a", "gpus": 8, "status": "sleepy"}]
+    result = gangproof.schedule([{"name": "a", "gpus": 1, "node_selector": "status=sleepy"}], "first-fit", nodes=nodes)
+    assert (result.placement.admitted, list(result.doubts)) == (("a",), ["a"])
 
 
 def test_a_simulation_keeps_the_use_throughout(tmp_path):

@@ -181,7 +181,7 @@ def test_tables_from_a_spreadsheet(write: Write) -> None:
     assert cluster.applications[0].task_groups[0].min_resource == Resources(vcore=1000, memory=1 << 20, gpu=2000)
     trace = read_trace(write("t.csv", "Jobs\nid,name,arrival_ms,duration_ms,GPU,owner,\n7,j,0,5,1000,ann,\n"), cluster)
     assert trace.workload.jobs[0].application.task_groups[0].min_resource == Resources(gpu=1000)
-    assert [each.line for each in trace.warnings] == [2, 2]
+    assert (trace.warnings, trace.caveats) == ((), ())
 
 
 def test_joined_tables_repeat_their_header(write: Write) -> None:

@@ -105,7 +105,7 @@ def test_nothing_is_guessed(tmp_path, text, columns, error):
 @pytest.mark.parametrize(
     ("column", "value", "pods", "warnings"),
     [("nvidia.com/gpu", 4, (1, 0, 4), 1), ("nvidia.com/gpu", 250, (1, 0, 250), 0), ("cpu", 8, (1, 8, 0), 1),
-     ("cpu", 100, (1, 100, 0), 0), ("cpus", 8, (1, 8000, 0), 0), ("cpu,cpus", "500,9", (1, 500, 0), 1)],
+     ("cpu", 100, (1, 100, 0), 0), ("cpus", 8, (1, 8000, 0), 0), ("cpu,cpus", "500,9", (1, 9000, 0), 1)],
 )  # fmt: skip
 def test_base_units_keep_their_meaning_and_tiny_amounts_get_a_warning(tmp_path, column, value, pods, warnings):
     trace = read(tmp_path, f"name,arrival_ms,duration_ms,{column}\na,0,1,{value}\n")
