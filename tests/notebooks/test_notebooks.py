@@ -18,7 +18,12 @@ NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 
 # The text of each notebook relies on these, so updated outputs must keep them.
 PROMISED = {
-    "greedy_against_optimal": [r"fgd +95\..*optimal +99\.", r"95.39 %, here 95\.", r"19\.5.*160\.0.*15\.1"],
+    "greedy_against_optimal": [
+        r"fgd +95\..*optimal +99\.",
+        r"95.39 %, here 95\.",
+        r"19\.5.*160\.0.*15\.1",
+        r"24\.4.*16\.2.*1\.4 +11\.5.*27\.8 +33\.6",
+    ],
     "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": [

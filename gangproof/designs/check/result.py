@@ -11,6 +11,7 @@ from gangproof.designs.check.json import check_answer
 from gangproof.designs.reproduction.result import Manifests
 from gangproof.output.answer import IN_PYTHON, Answer, Json, as_markdown
 from gangproof.output.document import Block, Lines
+from gangproof.output.rows import Row, searched_rows
 from gangproof.runtime.errors import UsageError
 from model.results.verdict import Verdict
 
@@ -30,7 +31,8 @@ class Checked(Answer, Verdict):
     json_format = Json("check", check_answer)
     notebook_options = IN_PYTHON
 
-    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+    @searched_rows
+    def rows(self, *, time_limit: float | None = None) -> list[Row]:
         """With ranges, one row for each set that the spec accepts, for ``pandas.DataFrame``. This searches them again.
 
         A row has the parameters with a range, and each property's verdict. Above 100,000 sets, the rows are a seeded

@@ -13,6 +13,7 @@ from gangproof.designs.diff.ranges_answer import ranges_blocks
 from gangproof.designs.diff.ranges_counts import property_table
 from gangproof.output.answer import IN_PYTHON, Answer, Json, as_markdown, with_notices
 from gangproof.output.document import Block
+from gangproof.output.rows import Row, searched_rows
 from gangproof.output.text import to_text
 from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.errors import UsageError
@@ -54,7 +55,8 @@ class Diffed(Answer, Difference):
         """What became of a property in the other sets, for a report that has only the one of ``change``."""
         return "" if change.elsewhere is None else f"Elsewhere: {change.elsewhere.description}"
 
-    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+    @searched_rows
+    def rows(self, *, time_limit: float | None = None) -> list[Row]:
         """With ranges, one row for each set."""
         raise UsageError("`rows` needs a diff with a range, as in quota=gangproof.Between(1, 6)")
 
@@ -92,7 +94,8 @@ class DiffedInRanges(Diffed, DifferenceInRanges):
     def where(self, part: Difference) -> str:
         return ranges_headline.where(self, part)
 
-    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+    @searched_rows
+    def rows(self, *, time_limit: float | None = None) -> list[Row]:
         """One row for each set that both specs accept, for ``pandas.DataFrame``. This searches the ranges again.
 
         A row has the parameters with a range, what became of each property, and the cost. Above 100,000 sets, the rows

@@ -120,7 +120,7 @@ def _labelled_jobs(policies: Sequence[PolicyOverTime], by_policy: Sequence[Seque
     for policy, outcomes in zip(policies, by_policy, strict=True):
         label = policy.label
         for outcome in outcomes:
-            yield from (job._replace(policy=label) for job in outcome.jobs)
+            yield from (job._replace(policy=label, queue=policy.shared_name(job.queue)) for job in outcome.jobs)
 
 
 def _other_questions(main: SimulationInput, reads: Sequence[SimulationInput]) -> list[int]:

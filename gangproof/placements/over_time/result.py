@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import Literal
@@ -82,11 +83,17 @@ class PolicyOverTime:
     """The names of the options that were given to this policy alone."""
     dropped_rules: tuple[DroppedRule, ...] = ()
     """The rules of the input that this policy ignores. Other rows may keep them."""
+    queue_names: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """For each queue that its configuration has moved, such as into a cohort, the name under the first policy."""
 
     @property
     def label(self) -> str:
         """The policy with its own options and its flags."""
         return self.first.label_with(self.own_options)
+
+    def shared_name(self, queue: str) -> str:
+        """Return the name that one of its queues has in the whole comparison."""
+        return self.queue_names.get(queue, queue)
 
     @property
     def queues(self) -> tuple[QueueOverTime, ...]:
@@ -94,7 +101,7 @@ class PolicyOverTime:
         by_name: dict[str, list[QueueMetrics]] = {}
         for sample in self.samples:
             for queue in sample.metrics.queues:
-                by_name.setdefault(queue.name, []).append(queue)
+                by_name.setdefault(self.shared_name(queue.name), []).append(queue)
         return tuple(_queue_means(name, by_name[name]) for name in sorted(by_name))
 
 
@@ -149,7 +156,7 @@ class ComparedOverTime(AboutCluster):
     def queue_rows(self) -> list[Row]:
         """One row for each policy, seed and queue, with its waits."""
         return [
-            row
+            {**row, "queue": policy.shared_name(row["queue"])}
             for policy in self.policies
             for sample in policy.samples
             for row in rows_of_queues(policy.label, sample.seed, sample.metrics)
@@ -158,7 +165,11 @@ class ComparedOverTime(AboutCluster):
     @property
     def job_rows(self) -> list[Row]:
         """One row for each policy and job, under the first seed. The file ``jobs_csv`` has all seeds."""
-        return [row for policy in self.policies for row in rows_of_jobs(policy.label, self.seeds[0], policy.first.run)]
+        return [
+            {**row, "queue": policy.shared_name(row["queue"])}
+            for policy in self.policies
+            for row in rows_of_jobs(policy.label, self.seeds[0], policy.first.run)
+        ]
 
     @property
     def violations(self) -> tuple[str, ...]:
@@ -198,7 +209,8 @@ def compared(
             row = _row(first, list(map(_with_gap, samples, optimum[1])))
         else:
             row = _row(first, samples)
-        rows.append(replace(row, dropped_rules=_dropped_rules(own, first)))
+        queue_names = _moved_queues(own.cluster, inputs[0].cluster)
+        rows.append(replace(row, dropped_rules=_dropped_rules(own, first), queue_names=queue_names))
     is_unproved = any(sample.gap for row in rows if row.first.status for sample in row.samples)
     best = next((row for row in rows if row.first.status), None)
     bound = _estimate(each.completion_bound for each in best.samples) if best else None
@@ -212,6 +224,18 @@ def compared(
         tuple(dict.fromkeys((*warnings, *(each for first, _ in runs for each in first.warnings)))),
         read.skipped_rows,
     )
+
+
+def _moved_queues(cluster: Cluster, first: Cluster) -> dict[str, str]:
+    """Match leaves by the last part of their paths, as root.lab.vision with root.vision."""
+    own, original = _unique_leaves(cluster), _unique_leaves(first)
+    return {path: original[leaf] for leaf, path in own.items() if original.get(leaf, path) != path}
+
+
+def _unique_leaves(cluster: Cluster) -> dict[str, str]:
+    leaves = [(queue.name.rpartition(".")[2], queue.name) for queue in cluster.queues.leaves()]
+    counts = Counter(leaf for leaf, _ in leaves)
+    return {leaf: path for leaf, path in leaves if counts[leaf] == 1}
 
 
 def _dropped_rules(read: SimulationInput, run: Simulated) -> tuple[DroppedRule, ...]:

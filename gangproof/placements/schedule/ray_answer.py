@@ -9,6 +9,7 @@ from typing import Final, Literal
 
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Hint, Table
+from gangproof.output.rows import Row
 from gangproof.placements.wording.placement import caveat_list, release_line
 from gangproof.systems.releases import Release
 from reference.cluster import Caveat
@@ -60,6 +61,11 @@ class Autoscaled(Answer):
     release: Release | None = None
 
     json_format = Json("schedule_ray", _json)
+
+    @property
+    def rows(self) -> list[Row]:
+        """One row for each node type that is launched, for ``pandas.DataFrame``."""
+        return [{"node_type": name, "launches": count} for name, count in self.reply.to_launch.items()]
 
     def document(self) -> Iterator[Block]:
         """Yield the nodes to launch and to terminate, the infeasible demand and the caveats."""

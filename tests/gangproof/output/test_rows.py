@@ -49,6 +49,7 @@ TABLES = {
     "compared queues": (lambda: over_time().queue_rows, "wait_ms", 105_000),
     "compared jobs": (lambda: over_time().job_rows, "gpus", 24),
     "sweep": (lambda: gangproof.sweep("gang", {"apps": [1, 2]}, workers=1).rows, "apps", 2),
+    "check": (lambda: gangproof.check("reservation", quota=gangproof.Between(2, 3)).rows, "quota", 3),
 }
 """How to get the rows, and the largest value of one column."""
 
@@ -67,6 +68,14 @@ def test_rows_of_rays_launches_are_plain():
     frame = pd.DataFrame(gangproof.compare(ROOT / "examples" / "ray-node-types").rows)
     assert list(frame["policy"]) == ["ray", "optimal"]
     assert all(pd.api.types.is_numeric_dtype(frame[column]) for column in frame.columns.drop("policy"))
+    launches = pd.DataFrame(gangproof.schedule(ROOT / "examples" / "ray-node-types").rows)
+    assert launches["launches"].sum() == frame["nodes"][0]
+
+
+def test_a_range_for_one_element_of_a_table():
+    result = gangproof.check("reservation", apps=2, size=(gangproof.Between(1, 3), 2))
+    assert list(pd.DataFrame(result.rows)["size"]) == [(1, 2), (2, 2), (3, 2)]
+    assert list(result.rows) == result.rows(time_limit=60)
 
 
 def test_a_column_tells_the_settings_of_a_policy_apart():
@@ -96,6 +105,21 @@ def test_the_answer_has_the_wait_of_each_queue():
     assert ["root.speech", "kubernetes", "2", "105.0", "1"] in [line.split() for line in str(result).splitlines()]
 
 
+def test_a_queue_keeps_its_name_in_a_cohort(tmp_path):
+    data = ROOT / "notebooks" / "data"
+    trace = [
+        {"name": f"{queue}-{number}", "queue": queue, "arrival_s": 0, "duration_s": 10, "members": 8, "gpus": 8}
+        for queue, jobs in (("vc-0e4a51", 2), ("vc-ee9e8c", 1))
+        for number in range(jobs)
+    ]
+    policies = ["kueue", ("kueue", {"config": str(data / "borrow.yaml")})]
+    result = gangproof.compare_over_time(data / "teams.yaml", policies, trace=trace, jobs_csv=tmp_path / "jobs.csv")
+    queues = {"root.vc-0e4a51", "root.vc-ee9e8c"}
+    for frame in (pd.DataFrame(result.queue_rows), pd.DataFrame(result.job_rows), pd.read_csv(tmp_path / "jobs.csv")):
+        assert set(frame["queue"]) == queues
+    assert {queue.name for policy in result.policies for queue in policy.queues} == queues
+
+
 @pytest.mark.parametrize("run", [gangproof.simulate_cluster, gangproof.compare_over_time])
 def test_charts_begin_at_the_first_arrival(run):
     later = [{**job, "arrival_s": job["arrival_s"] + 1_700_000_000} for job in TRACE]
@@ -116,6 +140,8 @@ gpus += sum(row["gpus"] for row in gangproof.schedule("jobs.csv", nodes="4:gpu=8
 gpus += sum(row["waiting"] for row in gangproof.rank("jobs.csv", nodes="4:gpu=8").rows)
 gpus += sum(row["allocated_gpus"] for row in gangproof.allocation_curves("cluster.json").rows)
 states: int = sum(row["distinct_states"] for row in gangproof.sweep("gang", {"apps": [1, 2]}).rows)
+checked = gangproof.check("reservation", quota=gangproof.Between(1, 3))
+states += sum(row["quota"] for row in [*checked.rows, *checked.rows(time_limit=5)])
 """
 
 
