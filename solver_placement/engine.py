@@ -1,8 +1,10 @@
-"""The only caller of CP-SAT. It owns the solver's parameters, signals and statuses, and the size of its numbers.
+"""The only caller of CP-SAT. It owns the solver's parameters, its signals and its statuses.
 
-Nothing checks a bound or an infeasibility, and CP-SAT gives false ones for large numbers. So it only gets models within
-the limits below. Larger linear sums are split exactly (see ``digits``), and any other model gets no answer.
-`python bench/solver_limits.py` repeats the experiment behind the limits.
+`solve` searches once, and `run` first searches briefly and then with all the time that is left. Both return a `Run`,
+which has the best solution and a proved bound on the objective.
+
+CP-SAT is wrong for large numbers, so it only gets a `SafeModel`. That may have split the objective into digits. For
+example, to minimise 2**35 * x + y, the engine first minimises the high digit x, keeps it, and then minimises y.
 """
 
 # float: seconds only
@@ -10,36 +12,22 @@ from __future__ import annotations
 
 import enum
 import math
-import operator
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass, replace
 
 from ortools.sat.python import cp_model
 
-from solver_placement.digits import Digit, Splitter, Terms, TooLarge, magnitude
+from solver_placement.digits import TooLarge
 from solver_placement.effort import Effort, Watch
-
-MAX_SUM = 2**30
-"""The most that the magnitudes of the terms of a row or an objective add up to.
-
-Parts of OR-Tools 9.15 add terms in 32 bits. Generated models had false optima above 2**31, and none up to it."""
-
-MAX_TIME = 2**42
-"""The same for a sum whose coefficients are 1 or -1, such as a sum of starts. None was wrong up to 2**46."""
-
-MAX_AREA = 2**54
-"""The most for all demands of a cumulative constraint times its horizon. False proofs and aborts begin at 2**63."""
-
-MAX_TOTAL = 2**20
-"""The widest variable that should stand for a sum. A wider one leaves too little of ``MAX_SUM`` to split its rows."""
+from solver_placement.safe_numbers import SafeModel, set_hint, sum_of
 
 STEP = 0.1
 """Deterministic seconds of a second attempt that count as one step."""
-
-
+_LEAST_SECONDS = 0.05
+"""With less time left, a second attempt would only load the model."""
 MAX_PRESOLVED = 1_000
 """The most variables of a `TightModel` that CP-SAT presolves. At 10,000, presolve took most of a search."""
 
@@ -65,9 +53,9 @@ class Run:
     """
 
     outcome: Outcome
-    objective: int
-    bound: int | None
-    values: tuple[int, ...]
+    objective: int = 0
+    bound: int | None = None
+    values: tuple[int, ...] = ()
     work: float = 0.0
 
     def value(self, expression: cp_model.LinearExpr | int) -> int:
@@ -130,11 +118,11 @@ def run(model: cp_model.CpModel, effort: Effort, maximise: bool, watched: int | 
     ``watched`` is the current bound of a phase. If it is given, progress is reported and the gap applies.
     """
     progress = None if watched is None else _Progress(effort, watched, maximise)
-    brief = Attempt(effort.left(), effort.patience, seed=effort.seed, all_linear=effort.all_linear)
+    brief = Attempt(seconds=effort.left(), work=effort.patience, seed=effort.seed, all_linear=effort.all_linear)
     first = solve(model, brief, effort.watch, progress)
     if progress is not None and progress.reached:
         return first
-    if first.outcome in (Outcome.OPTIMAL, Outcome.IMPOSSIBLE) or effort.workers < 2 or effort.left() < 0.05:
+    if first.outcome in (Outcome.OPTIMAL, Outcome.IMPOSSIBLE) or effort.workers < 2 or effort.left() < _LEAST_SECONDS:
         return first
     if first.values:
         set_hint(model, {model.get_int_var_from_proto_index(i): value for i, value in enumerate(first.values)})
@@ -149,15 +137,17 @@ def run(model: cp_model.CpModel, effort: Effort, maximise: bool, watched: int | 
 
 
 def _best(first: Run, second: Run, maximise: bool) -> Run:
+    """Combine two attempts into the better solution and the tighter bound."""
     tighter = min if maximise else max
-    bounds = [r.bound for r in (first, second) if r.bound is not None]
+    bounds = [attempt.bound for attempt in (first, second) if attempt.bound is not None]
     bound = tighter(bounds) if bounds else None
-    solved = [r for r in (second, first) if r.values]
+    solved = [attempt for attempt in (second, first) if attempt.values]
     if not solved:
-        return Run(second.outcome, 0, bound, ())
-    best = (max if maximise else min)(solved, key=lambda r: r.objective)
+        return Run(second.outcome, bound=bound)
+    better = max if maximise else min
+    best = better(solved, key=lambda attempt: attempt.objective)
     outcome = Outcome.OPTIMAL if best.objective == bound else Outcome.FEASIBLE
-    return Run(outcome, best.objective, bound, best.values, first.work + second.work)
+    return Run(outcome, objective=best.objective, bound=bound, values=best.values, work=first.work + second.work)
 
 
 def solve(
@@ -165,50 +155,55 @@ def solve(
 ) -> Run:
     """Search once. ``model`` is not changed, and the objective and the bound are exact for numbers of any size."""
     try:
-        small = _SmallModel(model)
+        safe = SafeModel(model)
     except TooLarge:
-        return Run(Outcome.NOTHING, 0, None, ())
-    if small.has_cumulative:
+        return Run(Outcome.NOTHING)
+    if safe.has_cumulative:
         # In OR-Tools 9.15, the cuts of this constraint exclude optima or abort the process, also for small numbers.
         attempt = replace(attempt, all_linear=False)
     if progress is not None:
-        progress.evaluate = small.objective if small.is_split else None
-    found = _minimise_digits(small, attempt, watch or Watch(), progress)
+        progress.evaluate = safe.objective if safe.is_split else None
+    found = _minimise_digits(safe, attempt, watch or Watch(), progress)
     if not found.values:
         return found
     values = found.values[: len(model.proto.variables)]
-    bound = None if found.bound is None else small.sign * found.bound
-    return replace(found, objective=small.objective(values), bound=bound, values=values)
+    bound = None if found.bound is None else safe.sign * found.bound
+    return replace(found, objective=safe.objective(values), bound=bound, values=values)
 
 
-def _minimise_digits(small: _SmallModel, attempt: Attempt, watch: Watch, progress: _Progress | None) -> Run:
+def _minimise_digits(safe: SafeModel, attempt: Attempt, watch: Watch, progress: _Progress | None) -> Run:
     """Minimise each digit of the objective in turn. The bound is on their sum, and ``objective`` is not set."""
     deadline = time.monotonic() + attempt.seconds
-    best = Run(Outcome.NOTHING, 0, None, ())
-    settled = 0
+    solution: tuple[int, ...] = ()
+    settled = 0  # the sum of the digits that are proved minimal
     work = 0.0
-    for digit in small.digits:
-        if best.values and not digit.terms:
+    for digit in safe.digits:
+        if solution and not digit.terms:
             settled += digit.unit * digit.constant
             continue
-        if best.values and (attempt.is_quick or watch.stopped or (progress is not None and progress.reached)):
-            return Run(Outcome.FEASIBLE, 0, settled, best.values, work)
-        small.minimise(digit, best.values)
-        left = replace(attempt, seconds=max(deadline - time.monotonic(), 0), work=max(attempt.work - work, 0))
-        found = _search(small.model, left, watch, progress)
+        is_enough = attempt.is_quick or watch.stopped or (progress is not None and progress.reached)
+        if solution and is_enough:
+            return Run(Outcome.FEASIBLE, bound=settled, values=solution, work=work)
+
+        safe.minimise(digit, solution)
+        rest = replace(attempt, seconds=max(deadline - time.monotonic(), 0), work=max(attempt.work - work, 0))
+        found = _search(safe.model, rest, watch, progress)
         work += found.work
         if not found.values:
-            assert not (best.values and found.outcome is Outcome.IMPOSSIBLE), "the last solution is still one"
-            return Run(Outcome.FEASIBLE, 0, settled, best.values, work) if best.values else found
-        reached = _evaluate(digit.terms, found.values)
+            if not solution:
+                return found
+            assert found.outcome is not Outcome.IMPOSSIBLE, "the last solution is still one"
+            return Run(Outcome.FEASIBLE, bound=settled, values=solution, work=work)
+
+        reached = sum_of(digit.terms, found.values)
         if found.outcome is Outcome.FEASIBLE:
             assert found.bound is not None
             bound = settled + digit.unit * (found.bound + digit.constant) if found.bound <= reached else None
-            return Run(Outcome.FEASIBLE, 0, bound, found.values, work)
+            return Run(Outcome.FEASIBLE, bound=bound, values=found.values, work=work)
         settled += digit.unit * (reached + digit.constant)
-        small.keep(digit, reached)
-        best = found
-    return Run(Outcome.OPTIMAL, 0, settled, best.values, work)
+        safe.keep(digit, reached)
+        solution = found.values
+    return Run(Outcome.OPTIMAL, bound=settled, values=solution, work=work)
 
 
 def _search(model: cp_model.CpModel, attempt: Attempt, watch: Watch, progress: _Progress | None) -> Run:
@@ -236,9 +231,10 @@ def _search(model: cp_model.CpModel, attempt: Attempt, watch: Watch, progress: _
     if status in (cp_model.INFEASIBLE, cp_model.UNKNOWN):
         # Without a solution the run may have ended in presolve, where the bound is not set.
         outcome = Outcome.IMPOSSIBLE if status == cp_model.INFEASIBLE else Outcome.NOTHING
-        return Run(outcome, 0, None, (), response.deterministic_time)
+        return Run(outcome, work=response.deterministic_time)
     outcome = Outcome.OPTIMAL if status == cp_model.OPTIMAL else Outcome.FEASIBLE
-    return Run(outcome, 0, response.inner_objective_lower_bound, tuple(response.solution), response.deterministic_time)
+    bound = response.inner_objective_lower_bound
+    return Run(outcome, bound=bound, values=tuple(response.solution), work=response.deterministic_time)
 
 
 def interruptibly(
@@ -263,114 +259,3 @@ def interruptibly(
                     solver.stop_search()
                     wait([running], timeout=0.01)
             return running.result()
-
-
-class _SmallModel:
-    """An equivalent of a model within the limits. Raises TooLarge.
-
-    ``digits`` add up to the objective times ``sign``, which is minimised.
-    """
-
-    def __init__(self, model: cp_model.CpModel) -> None:
-        self.model = model
-        self._magnitudes = [magnitude(model, index) for index in range(len(model.proto.variables))]
-        if max(self._magnitudes, default=0) > MAX_TIME:
-            raise TooLarge
-        terms: Terms = {}
-        offset = 0
-        self.sign = 1
-        if model.proto.has_objective():
-            objective = model.proto.objective
-            terms = dict(zip(objective.vars, objective.coeffs, strict=True))
-            offset = int(objective.offset)
-            self.sign = -1 if objective.scaling_factor < 0 else 1
-        self._objective = Digit(terms, offset)
-        self.digits = [self._objective]
-        self.is_split = self._is_large(list(terms), list(terms.values()))
-        self.has_cumulative = False
-        rows = self._large_rows()
-        if rows or self.is_split:
-            self.model = model.clone()
-            self._splitter = Splitter(self.model, MAX_SUM)
-            for index in rows:
-                self._split_row(index)
-            if self.is_split:
-                self.digits = self._splitter.digits(terms, offset)
-
-    def objective(self, values: Sequence[int]) -> int:
-        """Return the objective of the original model."""
-        return self.sign * (_evaluate(self._objective.terms, values) + self._objective.constant)
-
-    def minimise(self, digit: Digit, start: Sequence[int]) -> None:
-        """Make ``digit`` the objective, and ``start`` the hint if it has values."""
-        if self.is_split:
-            self.model.minimize(self._splitter.expression(digit.terms))
-        if start:
-            set_hint(self.model, {self.model.get_int_var_from_proto_index(i): value for i, value in enumerate(start)})
-
-    def keep(self, digit: Digit, least: int) -> None:
-        """Keep the terms of ``digit`` at their minimum."""
-        if self.is_split:
-            self.model.add(self._splitter.expression(digit.terms) <= least)
-
-    def _size(self, variables: Sequence[int], factors: Sequence[int]) -> int:
-        size: int = sum(map(operator.mul, map(abs, factors), map(self._magnitudes.__getitem__, variables)))
-        return size
-
-    def _is_large(self, variables: Sequence[int], factors: Sequence[int]) -> bool:
-        size = self._size(variables, factors)
-        return size > MAX_SUM and (size > MAX_TIME or max(map(abs, factors)) > 1)
-
-    def _large_rows(self) -> list[int]:
-        found = []
-        for index, constraint in enumerate(self.model.proto.constraints):
-            if constraint.has_linear():
-                row = constraint.linear
-                if self._is_large(row.vars, row.coeffs):
-                    found.append(index)
-            elif constraint.has_cumulative():
-                self.has_cumulative = True
-                self._check_cumulative(index)
-        return found
-
-    def _check_cumulative(self, index: int) -> None:
-        constraints = self.model.proto.constraints
-        cumulative = constraints[index].cumulative
-        ends = [constraints[interval].interval.end for interval in cumulative.intervals]
-        horizon = max((self._size(end.vars, end.coeffs) + abs(end.offset) for end in ends), default=0)
-        heights = (*cumulative.demands, cumulative.capacity)
-        if sum(self._size(height.vars, height.coeffs) + abs(height.offset) for height in heights) > max_load(horizon):
-            raise TooLarge
-
-    def _split_row(self, index: int) -> None:
-        constraint = self.model.proto.constraints[index]
-        terms = dict(zip(constraint.linear.vars, constraint.linear.coeffs, strict=True))
-        least, most, *holes = constraint.linear.domain
-        if holes:
-            raise TooLarge
-        conditions = list(constraint.enforcement_literal)
-        constraint.clear_linear()
-        constraint.enforcement_literal.clear()
-        sides = []
-        if most < cp_model.INT_MAX:
-            sides.append(self._splitter.at_most(terms, most))
-        if least > cp_model.INT_MIN:
-            sides.append(self._splitter.at_most({variable: -factor for variable, factor in terms.items()}, -least))
-        for side in sides:
-            side.proto.enforcement_literal.extend(conditions)
-
-
-def max_load(horizon: int) -> int:
-    """Return the most that the demands and the capacity of a cumulative constraint add up to, if it ends by then."""
-    return min(MAX_SUM, MAX_AREA // max(horizon, 1))
-
-
-def _evaluate(terms: Terms, values: Sequence[int]) -> int:
-    return sum(factor * values[index] for index, factor in terms.items())
-
-
-def set_hint(model: cp_model.CpModel, values: Mapping[cp_model.IntVar, int]) -> None:
-    """Replace the hint of ``model``."""
-    model.clear_hints()  # type: ignore[no-untyped-call]
-    for variable, value in values.items():
-        model.add_hint(variable, value)

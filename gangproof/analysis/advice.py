@@ -12,7 +12,7 @@ from gangproof.analysis.verification.inventory import listed
 from reference.cluster import GangStatus, GangStyle, Reason, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Event, Model, State, Timer
-from reference.dynamics.model import DEADLINE
+from reference.dynamics.deadlines import DEADLINE
 
 ONE_BY_ONE: Final = "Its pods start one by one as running pods finish."
 AFTER_OTHERS: Final = "It starts after other gangs finish."

@@ -15,7 +15,7 @@ from gangproof.analysis.verification.results import Holding, Violation
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import GangState, Reason, ReasonCode, total
 from reference.dynamics import Event, Gang, Model, State, variants
-from reference.dynamics.model import DEADLINE
+from reference.dynamics.deadlines import DEADLINE
 from reference.dynamics.workloads import SPARK
 from reference.errors import plural
 

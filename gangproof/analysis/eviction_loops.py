@@ -16,6 +16,7 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from reference.cluster import Settings
 from reference.dynamics import Action, Event, Model, State
 from reference.dynamics.loops import Loop
+from reference.dynamics.other_outcomes import other_cycles
 from reference.errors import series
 
 _SECONDS: Final = 5
@@ -104,7 +105,7 @@ def _avoids(model: Model, state: State, loop: Loop, budget: Budget) -> bool:
     """Return whether no gang of the loop is in one after the next cycles, whichever way their races go."""
     try:
         with budget.share(_CYCLES_PER_TRIAL).charged():
-            for first in (state.changed(), *model.other_cycles(state.changed(), pods_end=False)):
+            for first in (state.changed(), *other_cycles(model, state.changed(), pods_end=False)):
                 model.next_state(first, Action(Event.CYCLE))
     except Exhausted:
         return False

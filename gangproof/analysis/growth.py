@@ -18,6 +18,7 @@ from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Reason
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Model, State, Transitions, variants
+from reference.dynamics.other_outcomes import before_evictions
 
 _EVICTED_AGAIN: Final = "The scheduler evicts its pods again whenever they return"
 
@@ -91,7 +92,7 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
 
 def _may_finish_before_eviction(model: Model, gang: Gang) -> bool:
     """Return whether batch work has all its pods while a preemptor waits for its delay."""
-    state = model.before_evictions(model.initial)
+    state = before_evictions(model, model.initial)
     is_batch = model.workloads[gang.workload].lifetime is not Lifetime.SERVICE
     return is_batch and state is not None and _has_all_pods(state, gang.name)
 

@@ -15,7 +15,7 @@ from gangproof.analysis.verification.parts import split
 from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, total
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model, Scheduler, State
-from reference.dynamics.model import DEADLINE
+from reference.dynamics.deadlines import DEADLINE
 from reference.dynamics.workloads import workloads_of
 from reference.errors import sample
 from reference.framework import PolicyRun

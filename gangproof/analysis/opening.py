@@ -65,5 +65,5 @@ def starts_in(model: Model, state: State, name: str) -> bool:
         return state.has_started(name) and not model.snapshot.gangs[name].has_started
     workload = model.workloads[gang.workload]
     has_kept = gang.has_started and (not gang.losses or gang.workload in state.running)
-    is_running = has_kept or gang.awaits_stage or model.controllers.has(state, workload, workload.needs)
+    is_running = has_kept or gang.awaits_stage or model.controllers.progress.has(state, workload, workload.needs)
     return is_running and name not in state.looping

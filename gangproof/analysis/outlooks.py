@@ -38,7 +38,7 @@ from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, Rea
 from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.reasons import MAY_EXIST, CaveatCode
 from reference.dynamics import Event, State, Timer
-from reference.dynamics.model import DEADLINE
+from reference.dynamics.deadlines import DEADLINE
 from reference.dynamics.pods import is_held
 from reference.dynamics.workloads import SPARK
 from reference.errors import sample

@@ -17,6 +17,7 @@ from reference.cluster.controller import Needs
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.status import remainder
 from reference.dynamics import Model, State
+from reference.dynamics.other_outcomes import other_cycles
 from reference.dynamics.workloads import group_name, with_minimum
 
 _NO_NODE: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN)
@@ -41,7 +42,7 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
     if app is None or not _is_order_sensitive(app):
         return False
     from solver_placement import ProblemTooLarge, solve  # slow to import
-    from solver_placement.solve import SUPPORTED_FEATURES
+    from solver_placement.supported import SUPPORTED_FEATURES
 
     runs.budget.check()
     cluster = runs.model.cluster_of(before)
@@ -57,7 +58,7 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
 
 def _may_act_in_another_order(runs: DefaultRuns, idle: State) -> bool:
     """The order of a gang's pods also decides whom they evict, and which of them get the quota."""
-    outcomes = enumerate(runs.model.other_cycles(idle.changed(), pods_end=False))
+    outcomes = enumerate(other_cycles(runs.model, idle.changed(), pods_end=False))
     with runs.budget.charged():
         return any(count >= _MAX_ORDERS or state.pods != idle.pods for count, state in outcomes)
 

@@ -29,7 +29,7 @@ class Decisions:
         state = self._evict(_with_quota(before, cycle), placement)
         state = self._bind(self.scheduler.before_binding(state, cycle), cycle)
         touched = [name for name, gang in state.gangs.items() if before.gangs.get(name) is not gang]
-        state = self.controllers.noted_progress(state, {state.gangs[name].workload for name in touched})
+        state = self.controllers.progress.noted_progress(state, {state.gangs[name].workload for name in touched})
         settings = self.scheduler.settings_after(before, state, cycle, touched)
         state = replace(
             state,
@@ -44,7 +44,7 @@ class Decisions:
         if rejected := {name: why for name, why in cycle.rejected.items() if name in state.gangs}:
             state = state.without_workloads({state.gangs[name].workload for name in rejected})
             state = replace(state, failed={**state.failed, **rejected})
-        return self.controllers.without_failed_jobs(state, touched) if placement.evictions else state
+        return self.controllers.losses.without_failed_jobs(state, touched) if placement.evictions else state
 
     def _evict(self, state: State, placement: Placement) -> State:
         if not (victims := {each.victim: each for each in placement.evictions}):
@@ -61,7 +61,7 @@ class Decisions:
                 text += victims[gone[0].name].preemptor or "a drain"
                 steps.append(Step(Event.EVICT, (name,), text, nodes=tuple(pod.node for pod in gone)))
         cause = Reason("its pods are evicted", ReasonCode.PREEMPTED)
-        return self.controllers.lose(_with_steps(state, steps), victims.keys(), cause)
+        return self.controllers.losses.lose(_with_steps(state, steps), victims.keys(), cause)
 
     def _bind(self, state: State, cycle: Cycle) -> State:
         placement, grown = cycle.placement, dict[str, dict[str, list[str]]]()

@@ -30,7 +30,7 @@ class Endings:
 
     def finish(self, state: State, workloads: Collection[str]) -> State:
         """End these workloads, or the present stage of those that have more."""
-        stages = {name: stage for name in workloads if (stage := self.controllers.stage(state, name))}
+        stages = {name: stage for name in workloads if (stage := self.controllers.progress.stage(state, name))}
         whole = [name for name in workloads if name not in stages]
         state = state.without_workloads(whole).changed(*finishing(gang_names(state, whole)))
         for name, stage in stages.items():
@@ -44,7 +44,7 @@ class Endings:
 
     def end_pods(self, state: State, workloads: tuple[str, ...], pod: str) -> State:
         """End the next pods of the workloads that are ending, or the first pods of another."""
-        stage = self.controllers.stage(state, workloads[0]) if workloads else None
+        stage = self.controllers.progress.stage(state, workloads[0]) if workloads else None
         if stage and not (pod and stage.pods[1:]):
             return self.finish(state, workloads)
         steps = in_steps(state.pods_of(workloads[0])) if workloads else state.ending
@@ -55,7 +55,7 @@ class Endings:
         step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
         if stage:
             return self._end_in_stage(state, workloads[0], stage, now).changed(step)
-        if workloads and self.controllers.has_pods_to_run(state, workloads[0]):
+        if workloads and self.controllers.progress.has_pods_to_run(state, workloads[0]):
             return self._succeed(state, workloads[0], now).changed(step)
         if workloads:
             gangs = (*state.finishing, *state.members[workloads[0]][0])

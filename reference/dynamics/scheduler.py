@@ -1,4 +1,12 @@
-"""The scheduler's part of the transition model. A system subclasses `Scheduler` where it differs from the default."""
+"""The scheduler's part of the transition model. A system subclasses `Scheduler` where it differs from the default.
+
+A policy only maps a cluster to a placement. To play a cluster's future, the model must know more about the scheduler:
+what it remembers between cycles, which timers it has, and which of its steps can happen out of turn. Each method here
+is one such question, and its default is right for a scheduler that binds whole gangs and keeps no state.
+
+For example, Kueue first gives a gang quota, and kube-scheduler binds its pods later. So Kueue's subclass sets
+``has_admission`` and implements `admit`, and a run can admit two gangs before either has a pod.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +67,12 @@ class Cycle:
     @property
     def preempts(self) -> bool:
         """Whether any part of it evicts a pod for a preemptor."""
-        return bool(self.first_part) or self.has_preempted or any(each.preemptor for each in self.placement.evictions)
+        return bool(self.first_part) or self.has_preempted or bool(self.victims)
+
+    @property
+    def victims(self) -> set[str]:
+        """The pods that its next part evicts for a preemptor."""
+        return {eviction.victim for eviction in self.next_part.placement.evictions if eviction.preemptor}
 
     @property
     def changes_nothing(self) -> bool:
@@ -140,7 +153,7 @@ class Scheduler:
 
     def single_bindings(self, state: State) -> list[Action]:
         """Return the action that binds one pod, for each workload whose waiting pods are placed singly."""
-        names = dict.fromkeys(g.workload for g in state.gangs.values() if g.left and self.places_singly(g))
+        names = dict.fromkeys(gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang))
         return [Action(Event.BIND, (name,)) for name in names]
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
@@ -186,7 +199,7 @@ class Scheduler:
 
     def alternatives(self, state: State, names: Collection[str]) -> Iterable[State]:
         """Return other first states that a snapshot cannot tell from this one, and that differ for these gangs."""
-        return (each for _, each in self.head_starts(state, names))
+        return (first_state for _, first_state in self.head_starts(state, names))
 
     def racing(self, state: State, names: Collection[str]) -> Sequence[str]:
         """Return those of these gangs that it has yet to see, and may see in any order."""

@@ -66,7 +66,7 @@ def limited_jobs(model: Model) -> Iterator[Gang]:
         yield from (g for g in members if g.name in gangs or (g.definition.queue in gated and has_later_pods(g)))
         limited = (pod for pod in others if pod.name in pods or pod.queue in gated)
         pod = next((pod for pod in limited if pod.controller and pod.controller.has_later_pods), None)
-        if pod and (later := model.controllers.recreated(first, name, pod)):
+        if pod and (later := model.controllers.losses.recreated(first, name, pod)):
             yield later
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from reference.dynamics.endings import Steps, in_steps
 from reference.dynamics.events import Action, Event
 from reference.dynamics.model import Model, is_new
+from reference.dynamics.other_outcomes import before_evictions, other_cycles, outcomes
 from reference.dynamics.state import State
 
 
@@ -89,14 +90,16 @@ class Transitions:
             return found
         endings, rest = self._endings(state), self.rest(state)
         sure = (each.subjects[0] for each in endings if each.is_certain)
-        whole = [name for name in sure if not (name in self._by_pod and controllers.has_pods_to_run(state, name))]
+        whole = [
+            name for name in sure if not (name in self._by_pod and controllers.progress.has_pods_to_run(state, name))
+        ]
         found += _together(Event.FINISH, whole)
         found += rest.harmless if rest else ()
         found += _together(Event.FINISH, [each.subjects[0] for each in endings if not each.is_certain], False)
         for each in endings:
-            stage = controllers.stage(state, name := each.subjects[0])
+            stage = controllers.progress.stage(state, name := each.subjects[0])
             pods = stage.pods if stage else state.pods_of(name)
-            if pods and (pods[1:] or controllers.has_pods_to_run(state, name)):
+            if pods and (pods[1:] or controllers.progress.has_pods_to_run(state, name)):
                 found += self._pod_endings(each.subjects, in_steps(pods), each.is_certain)
         return [*found, *(rest.timeouts if rest else ())]
 
@@ -106,12 +109,12 @@ class Transitions:
         if action.pods:
             state = model.controllers.create(state)
         if action != Action(Event.CYCLE):
-            yield from map(self._noted, model.outcomes(state, action, pods_end=self._pods_end))
+            yield from map(self._noted, outcomes(model, state, action, pods_end=self._pods_end))
             return
         yield self._noted(model.next_state(state, action))
-        others = model.other_cycles(state, pods_end=self._pods_end)
+        others = other_cycles(model, state, pods_end=self._pods_end)
         yield from (self._noted(replace(each, is_settling=True)) for each in others)
-        if paused := model.before_evictions(state):
+        if paused := before_evictions(model, state):
             yield replace(paused, is_settling=self._is_unseen(state))
 
     def rest(self, state: State) -> Rest | None:

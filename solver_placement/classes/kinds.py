@@ -1,4 +1,11 @@
-"""Group the nodes that no gang can distinguish, so that filters run once for each kind."""
+"""Groups the nodes that no gang can tell apart, so that the solver counts them and filters run once for each kind.
+
+Two nodes are of one kind if they have the same free amounts, taints and relevant labels. A label is relevant if some
+rule reads it. For example, 100 idle nodes that differ only in their hostname are one kind, but become 100 kinds if a
+gang selects a hostname.
+
+A mistake here gives a wrong bound: if nodes that differ are merged, the solver takes them all to be like the first.
+"""
 
 from __future__ import annotations
 
@@ -57,41 +64,41 @@ class NodeKind:
 
 def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
     """Return the kinds of nodes, ordered by their first node's name."""
-    asked = _labels_that_matter(cluster, detail)
-    used_on, shares = _in_use(cluster, detail)
-    alike: dict[object, tuple[NodeKind, list[str]]] = {}
-    for node in sorted(cluster.nodes, key=lambda n: n.name):
-        free = _free(node, total(used_on[node.name]))
-        labels = frozenset([pair for pair in node.labels.items() if pair[0] in asked])
-        held_here = {name: tuple(sorted(held)) for name, held in shares[node.name].items()}
-        crowded = [name for name, held in held_here.items() if held and _crowded(held, free.get(name) or 0)]
-        free = {**free, **dict.fromkeys(crowded, 0)}
-        held_here |= dict.fromkeys(crowded, ())
-        devices = tuple(sorted(held_here.items()))
-        key = (
-            tuple(sorted(free.items())),
-            labels,
-            frozenset(node.taints),
-            node.schedulable,
-            devices,
-            bool(crowded),
-            detail.node_tags.get(node.name),
-        )
-        if (found := alike.get(key)) is None:
-            found = alike[key] = NodeKind(node, free, held_here, (), key[-1], bool(crowded)), []
-        found[1].append(node.name)
-    return [replace(kind, names=tuple(names)) for kind, names in alike.values()]
+    relevant = _labels_that_matter(cluster, detail)
+    requests_on, shares_on = _in_use(cluster, detail)
+    first_of_kind: dict[Hashable, NodeKind] = {}
+    names: dict[Hashable, list[str]] = {}
+    for node in sorted(cluster.nodes, key=lambda node: node.name):
+        free = _free(node, total(requests_on[node.name]))
+        held = {resource: tuple(sorted(shares)) for resource, shares in shares_on[node.name].items()}
+        crowded = [name for name, shares in held.items() if shares and _crowded(shares, free.get(name) or 0)]
+        for resource in crowded:
+            free[resource] = 0
+            held[resource] = ()
+        tag = detail.node_tags.get(node.name)
+
+        labels = frozenset([pair for pair in node.labels.items() if pair[0] in relevant])
+        room = (tuple(sorted(free.items())), tuple(sorted(held.items())), bool(crowded))
+        key = (room, labels, frozenset(node.taints), node.schedulable, tag)
+        if key not in names:
+            first_of_kind[key] = NodeKind(node=node, free=free, held=held, names=(), tag=tag, crowded=bool(crowded))
+            names[key] = []
+        names[key].append(node.name)
+    return [replace(kind, names=tuple(names[key])) for key, kind in first_of_kind.items()]
 
 
 def _labels_that_matter(cluster: Cluster, detail: Detail) -> set[str]:
     """Return the keys of the labels that any rule reads. Nodes that differ only in other labels are equal."""
-    constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
-    asked = {key for c in constraints for key, _ in c.node_selector}
-    asked |= {requirement.key for c in constraints for term in c.affinity_terms for requirement in term}
-    asked |= {key for keys in detail.levels(cluster.applications) for key in keys}
+    keys: set[str] = set()
+    for constraints in {group.constraints for app in cluster.applications for group in app.task_groups}:
+        keys.update(key for key, _ in constraints.node_selector)
+        keys.update(requirement.key for term in constraints.affinity_terms for requirement in term)
+    for level in detail.levels(cluster.applications):
+        keys.update(level)
     if cluster.settings.kueue:
-        asked |= {key for flavor in cluster.settings.kueue.flavors for key, _ in flavor.node_labels}
-    return asked
+        for flavor in cluster.settings.kueue.flavors:
+            keys.update(key for key, _ in flavor.node_labels)
+    return keys
 
 
 def _in_use(cluster: Cluster, detail: Detail) -> tuple[dict[str, list[Resources]], dict[str, dict[str, list[int]]]]:
@@ -103,18 +110,22 @@ def _in_use(cluster: Cluster, detail: Detail) -> tuple[dict[str, list[Resources]
             continue
         used_on[pod.node].append(pod.resources)
         for name, held in shares[pod.node].items():
-            if 0 < (amount := pod.resources.amount(name)) < DEVICE:
+            amount = pod.resources.amount(name)
+            if 0 < amount < DEVICE:
                 held.append(amount)
     return used_on, shares
 
 
 def _crowded(held: tuple[int, ...], free: int) -> bool:
+    """Return whether the shares of running pods cannot be arranged on the devices, though their sum may fit."""
     return loads(held, (free + sum(held)) // DEVICE, DEVICE) is None
 
 
-def _free(node: Node, used: Resources) -> Free:
+def _free(node: Node, used: Resources) -> dict[str, int | None]:
     """Return the free amounts of ``node``. An overcommitted resource counts as 0."""
     available = node.available
-    free: dict[str, int | None] = {r: max(available.amount(r) - used.amount(r), 0) for r in node.capacity}
+    free: dict[str, int | None] = {
+        resource: max(available.amount(resource) - used.amount(resource), 0) for resource in node.capacity
+    }
     free.setdefault(PODS, None)
     return free

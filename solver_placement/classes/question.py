@@ -14,6 +14,7 @@ from reference.framework.fragmentation import gpu_resource
 from solver_placement.classes import movers
 from solver_placement.classes.kinds import Detail
 from solver_placement.classes.launches import Offer
+from solver_placement.classes.naming import to_packing, to_placement
 from solver_placement.classes.neighbours import Apart, Even, Tags, rules_of
 from solver_placement.classes.one_per_node import as_resources
 from solver_placement.classes.problem import Packing, Pattern
@@ -94,13 +95,13 @@ class Question:
 
     def pack(self, placement: Placement) -> Packing:
         """Convert a valid placement to a packing."""
-        return self.problem.pack(movers.with_gangs(placement, self.movers))
+        return to_packing(self.problem, movers.with_gangs(placement, self.movers))
 
     def invert(self, packing: Packing, left_out: str) -> Placement:
         """Like ``Problem.invert``, and also derive the moves."""
         gangs = (gang for gang in self.problem.gangs if gang.queue == movers.NO_QUEUE)
         class_of = {name: gang.pods[0][0] for gang in gangs for name in gang.members}
-        return movers.with_moves(self.problem.invert(packing, left_out), self.movers, class_of)
+        return movers.with_moves(to_placement(self.problem, packing, left_out), self.movers, class_of)
 
 
 def census(question: Question, packing: Packing) -> Counter[tuple[int, Pattern]]:

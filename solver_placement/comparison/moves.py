@@ -26,7 +26,8 @@ from solver_placement.comparison.scarce_resource import amount_of, needed_by, sc
 from solver_placement.comparison.turns import Turn, order_of_submission
 from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.disruption import fixed_pods
-from solver_placement.solve import solve, supported_features
+from solver_placement.solve import solve
+from solver_placement.supported import supported_features
 
 _MAX_PODS: Final = 100
 """The solver's model grows with the pods that may move. Of a cluster with more, it gets the most promising nodes."""

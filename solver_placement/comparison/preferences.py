@@ -16,7 +16,7 @@ from solver_placement.comparison.ties import Outcomes, Ties, worst_tie
 from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 from solver_placement.methods.counting import pooled_weight
 from solver_placement.objectives.amount import counted_resource, weighed_by
-from solver_placement.solve import READS
+from solver_placement.supported import READS
 
 _MAX_MOVABLE_PODS = 500
 """The time limit does not cover building the model, which grows with the pods that may move."""

@@ -23,7 +23,7 @@ from solver_placement.answer import Phase, Solution
 from solver_placement.comparison.shrink import on_nodes, passes, with_gangs, without_idle_queues
 from solver_placement.comparison.yardstick import Yardstick, decisive
 from solver_placement.objectives.amount import depend_only_on_admission
-from solver_placement.solve import DEFAULT
+from solver_placement.objectives.names import DEFAULT
 
 Policy = Callable[[Cluster], Placement]
 

@@ -15,8 +15,9 @@ from solver_placement.answer import Phase, Solution
 from solver_placement.classes.launches import Offer
 from solver_placement.comparison.scarce_resource import started_by
 from solver_placement.objectives.amount import counted_resource, with_resource
+from solver_placement.objectives.names import DEFAULT
 from solver_placement.reservations import with_reservations
-from solver_placement.solve import DEFAULT, solve
+from solver_placement.solve import solve
 
 
 def fair_objectives(cluster: Cluster, *others: Cluster) -> tuple[str, ...]:

@@ -12,8 +12,9 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import Assignment, Cluster, Placement, TopologyConstraint
+from solver_placement.classes.naming import flavor_assignments
 from solver_placement.classes.presolve import why_no_way
-from solver_placement.classes.problem import Piece, Problem, flavor_assignments
+from solver_placement.classes.problem import Piece, Problem
 from solver_placement.domains.rules import GangRules
 from solver_placement.methods.arrays import Arrays, Floats, Ints
 

@@ -12,7 +12,7 @@ from ortools.sat.python import cp_model
 from solver_placement.classes.arrange import Devices
 from solver_placement.classes.devices import device_rows
 from solver_placement.classes.problem import Packing, Problem, packing_of
-from solver_placement.engine import set_hint
+from solver_placement.safe_numbers import set_hint
 
 LinearExpr = cp_model.LinearExpr
 

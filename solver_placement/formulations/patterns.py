@@ -14,8 +14,9 @@ from ortools.sat.python import cp_model
 from reference.cluster.cards import GaveUp
 from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import NodeClass, Packing, Pattern, Problem, packing_of
-from solver_placement.engine import TightModel, set_hint
+from solver_placement.engine import TightModel
 from solver_placement.formulations.cpsat import LinearExpr, add_gangs, demand_of, weight_of
+from solver_placement.safe_numbers import set_hint
 
 MAX_CLASSES = 500
 """The most pod classes for which a node's patterns are listed."""

@@ -16,7 +16,7 @@ from solver_placement.comparison.witness import Witness, weight_of
 from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.fuzzing.minimise import minimise
 from solver_placement.fuzzing.trial import Subject, Trial
-from solver_placement.solve import SUPPORTED_FEATURES
+from solver_placement.supported import SUPPORTED_FEATURES
 
 _MAX_NODES: Final = 6
 _MAX_PODS: Final = 24

@@ -14,8 +14,9 @@ from ortools.sat.python import cp_model
 from solver_placement.classes.devices import device_rows
 from solver_placement.classes.problem import NodeClass, Packing, Problem, Unsound
 from solver_placement.effort import Effort
-from solver_placement.engine import Outcome, run, set_hint
+from solver_placement.engine import Outcome, run
 from solver_placement.formulations.cpsat import LinearExpr, add_gangs, demand_of, weight_of
+from solver_placement.safe_numbers import set_hint
 
 DIVISORS = (2, 3, 4, 5, 6, 7, 8)
 

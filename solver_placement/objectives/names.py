@@ -99,3 +99,6 @@ def goals_of(name: str, question: Question) -> list[Goal]:
 
 OBJECTIVES = tuple(name for name in PHASES if name != HARM)
 """Those that a user may name."""
+
+DEFAULT = ("admission", "nodes")
+"""The objectives if none is named: the most weight, and then the fewest nodes."""

@@ -15,8 +15,9 @@ from typing import Final, NamedTuple
 from ortools.sat.python import cp_model
 
 from reference.cluster.node import DEVICE
-from solver_placement.engine import Attempt, Outcome, Run, max_load, solve
+from solver_placement.engine import Attempt, Outcome, Run, solve
 from solver_placement.over_time.problem import Domains, Problem, Solution, Task
+from solver_placement.safe_numbers import max_load
 
 MAX_JOBS: Final = 60
 _MAX_VARIABLES: Final = 20_000

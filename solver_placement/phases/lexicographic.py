@@ -21,7 +21,7 @@ from solver_placement.classes.movers import HARM
 from solver_placement.classes.problem import Packing, ProblemTooLarge, Unsound
 from solver_placement.classes.question import Question
 from solver_placement.effort import Effort
-from solver_placement.engine import MAX_TOTAL, Outcome, Run, run
+from solver_placement.engine import Outcome, Run, run
 from solver_placement.formulations.layouts import ByNode, ByPattern, ByPool, Exact, Layout, Window
 from solver_placement.formulations.neighbour_rows import total
 from solver_placement.objectives.goals import ExcessLaunches, Goal, OverGangs, OverNodes
@@ -29,6 +29,7 @@ from solver_placement.objectives.names import first_gangs, goals_of
 from solver_placement.phases import windows
 from solver_placement.phases.filling import Filler
 from solver_placement.phases.reweighted import reweighted
+from solver_placement.safe_numbers import MAX_TOTAL
 
 FEW_CELLS, MAX_CELLS = 600, 20_000
 """The node-model sizes up to which ``auto`` solves exactly at once, and after the search."""

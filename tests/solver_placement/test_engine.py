@@ -13,7 +13,8 @@ from ortools.sat.python import cp_model
 
 from solver_placement import engine
 from solver_placement.effort import Effort
-from solver_placement.engine import MAX_SUM, Attempt, Outcome, run, solve
+from solver_placement.engine import Attempt, Outcome, run, solve
+from solver_placement.safe_numbers import MAX_SUM
 from tests.helpers.house.sources import PACKAGES, modules
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count

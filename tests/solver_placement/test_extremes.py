@@ -21,8 +21,8 @@ from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.effort import Effort
 from solver_placement.engine import Outcome, run
 from solver_placement.formulations.cpsat import NodeModel
+from solver_placement.methods.by_name import METHODS
 from solver_placement.methods.compiled import compiled
-from solver_placement.solve import METHODS
 from tests.solver_placement.methods.test_dives import inputs
 
 pytestmark = pytest.mark.no_cover

@@ -11,6 +11,7 @@ from reference.cluster import Cluster, Placement
 from reference.manifests import load
 from reference.validate import validate
 from solver_placement import solve
+from solver_placement.classes.naming import to_placement
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.comparison.compare import compare
 from solver_placement.methods.greedy_start import FirstFit
@@ -42,7 +43,7 @@ def test_the_witness_for_openb_is_found_by_sampling(openb: Cluster) -> None:
         problem = reduce_cluster(cluster)
         fit = FirstFit(problem)
         fit.admit(range(len(problem.gangs)), [gang.count for gang in problem.gangs])
-        return problem.invert(fit.packing(), "came later")
+        return to_placement(problem, fit.packing(), "came later")
 
     found = compare(openb, {"in order": in_order}, time_limit=40)
     assert not found.refused

@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.simulation import Job, Settings, Workload
 from solver_placement import Status, explain, solve
+from solver_placement.methods.by_name import METHODS
 from solver_placement.objectives.names import OBJECTIVES
 from solver_placement.over_time import best_schedule
-from solver_placement.solve import METHODS
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.every_placement import check_methods, good_placements
 from tests.helpers.solver_placement.real_amounts import (

@@ -9,6 +9,7 @@ from fractions import Fraction
 
 import pytest
 
+import gangproof
 from gangproof.placements.compare.answer.gap import gap_json
 from gangproof.placements.compare.api import compare_policies
 from reference.cluster import (
@@ -34,7 +35,7 @@ from reference.cluster.status import remainder
 from reference.framework import policy_names
 from solver_placement import Status, solve
 from solver_placement.comparison.compare import compare
-from solver_placement.solve import METHODS
+from solver_placement.methods.by_name import METHODS
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.every_placement import good_placements, scores, tiny
 
@@ -128,8 +129,9 @@ def test_priorities_come_first_unless_other_objectives_are_named() -> None:
     assert found.policies[0].gap == 1
     said = gap_json(found.policies[0])
     assert (said["gap_phase"], said["idle_gap"]) == ("priority 1000", {"gpu": 2000, "cpu": -500})
-    assert found.witness
-    assert len(found.witness.cluster.applications) == 2
+    witness = gangproof.compare(cluster, "first-fit").comparison.witness
+    assert witness
+    assert len(witness.cluster.applications) == 2
 
 
 def test_the_optimum_has_the_same_evictions_and_serves_their_preemptor() -> None:

@@ -13,15 +13,16 @@ from hypothesis import strategies as st
 from reference.cluster import Assignment, Cluster, Node, Placement
 from reference.validate import validate
 from solver_placement import Status, solve
+from solver_placement.classes.naming import to_packing
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.effort import Effort
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.patterns import PatternModel, all_patterns
+from solver_placement.methods.by_name import METHODS
 from solver_placement.methods.counting import is_optimal
 from solver_placement.methods.exact import two_phases
 from solver_placement.methods.found import Found
 from solver_placement.methods.phase import Phase
-from solver_placement.solve import METHODS
 from tests.helpers.reference.strategies import clusters, nodes
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.brute_force import best
@@ -91,7 +92,7 @@ def test_counting_proves_only_optimal_packings(cluster: Cluster, data: st.DataOb
     problem, (weight, used) = reduce_cluster(cluster), best(cluster)
     order = data.draw(st.permutations(range(len(cluster.applications))))
     for count in range(len(order) + 1):
-        packing = problem.pack(first_fit(cluster, order[:count]))
+        packing = to_packing(problem, first_fit(cluster, order[:count]))
         if is_optimal(problem, packing, fewest_nodes=False):
             assert problem.weight(packing) == weight
         if is_optimal(problem, packing, fewest_nodes=True):

@@ -27,9 +27,10 @@ from reference.validate import validate
 from reference.validate.gangs import shares_fit
 from solver_placement import Status, solve
 from solver_placement.classes.arrange import _by_completion, arrange
+from solver_placement.classes.naming import to_packing
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.classes.reduction import reduce_cluster
-from solver_placement.solve import NEIGHBOURS, SUPPORTED_FEATURES
+from solver_placement.supported import NEIGHBOURS, SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.samples import example_count
 
@@ -114,7 +115,7 @@ def agrees(cluster: Cluster) -> None:
     assert answer.objective.weight == answer.bound == best_weight(cluster)
     # its own answer is a start that it can read
     problem = reduce_cluster(cluster)
-    assert problem.weight(problem.pack(answer.placement)) == answer.objective.weight
+    assert problem.weight(to_packing(problem, answer.placement)) == answer.objective.weight
     for method in ("nodes", "search"):
         other = solve(cluster, method=method, time_limit=5)
         assert validate(cluster, other.placement) == []

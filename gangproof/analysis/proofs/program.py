@@ -8,7 +8,8 @@ from collections.abc import Iterable, Sequence
 from ortools.sat.python import cp_model
 
 from gangproof.analysis.verification.budget import Budget
-from solver_placement.engine import MAX_TOTAL, Attempt, Outcome, Run, solve
+from solver_placement.engine import Attempt, Outcome, Run, solve
+from solver_placement.safe_numbers import MAX_TOTAL
 
 Number = cp_model.LinearExpr | int
 Terms = Sequence[tuple[int, Number]]

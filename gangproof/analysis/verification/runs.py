@@ -58,7 +58,7 @@ class DefaultRuns:
     def past_stages(self, state: State, workload: str, *, only_certain: bool = False) -> State:
         """Settle a state, and let the workload complete its stages until no later one waits for that."""
         state = self.settle(state)
-        while stage := self.model.controllers.stage(state, workload):
+        while stage := self.model.controllers.progress.stage(state, workload):
             if only_certain and not (stage.is_whole and self.model.workloads[workload].lifetime is Lifetime.BATCH):
                 break
             state = self.settle(self.step(state, Action(Event.FINISH, (workload,))))

@@ -19,7 +19,7 @@ from reference.errors import series
 from reference.framework import PolicyLike, get_policy, policy_names
 from reference.framework.fragmentation import gpu_resource
 from reference.framework.registry import is_external
-from solver_placement.solve import supported_features
+from solver_placement.supported import supported_features
 
 _PACKERS: Final = ("first-fit", "best-fit", "best-fit-by-size")
 

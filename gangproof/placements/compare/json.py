@@ -17,8 +17,8 @@ from gangproof.placements.json import (
     native_cluster,
     summarise,
 )
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.regrets import Regret
+from solver_placement.comparison.results import PolicyResult
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import ComparisonReport

@@ -10,7 +10,7 @@ from pathlib import Path
 from gangproof.placements.figures import placements as figures
 from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_files
 from reference.cluster import PODS, Cluster, Placement
-from solver_placement.comparison.compare import Comparison
+from solver_placement.comparison.results import Comparison
 
 _FILES = ("gap.svg", "utilisation.svg", "nodes.svg")
 WIDTH, LABEL, BAR, GAP = 860, 230, 18, 8

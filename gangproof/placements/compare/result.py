@@ -19,7 +19,7 @@ from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyRun
 from solver_placement.answer import is_left_out
-from solver_placement.comparison.compare import Comparison
+from solver_placement.comparison.results import Comparison
 from solver_placement.comparison.scarce_resource import scarce_resource
 from solver_placement.comparison.witness import Policy
 from solver_placement.objectives.amount import counted_resource

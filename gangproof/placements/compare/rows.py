@@ -10,7 +10,7 @@ from gangproof.output.rows import Row
 from reference.cluster import Cluster, Placement
 from reference.validate.evictions import after_evictions
 from solver_placement.answer import Phase
-from solver_placement.comparison.compare import Comparison
+from solver_placement.comparison.results import Comparison
 from solver_placement.comparison.scarce_resource import started_by
 from solver_placement.objectives.amount import without_resource
 

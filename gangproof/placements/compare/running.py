@@ -26,9 +26,10 @@ from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
 from reference.framework.ties import TIE_SEED
 from solver_placement.comparison.allowance import Allowance, calls_within
-from solver_placement.comparison.compare import MANY_NODES, Comparison, Contender, PolicyResult, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.lazy_fields import replace_lazily
+from solver_placement.comparison.results import Comparison, PolicyResult
+from solver_placement.comparison.settings import MANY_NODES, Contender, Studies
 from solver_placement.comparison.stranding import Stranding
 from solver_placement.comparison.turns import DecisionOrder
 from solver_placement.comparison.yardstick import decisive

@@ -16,7 +16,7 @@ from gangproof.placements.wording.placement import caveat_list, incomplete_gangs
 from reference.errors import plural, sample
 from solver_placement.answer import Phase
 from solver_placement.objectives.amount import AMOUNT, without_resource
-from solver_placement.solve import DEFAULT
+from solver_placement.objectives.names import DEFAULT
 
 if TYPE_CHECKING:
     from gangproof.placements.place.api import Placed

@@ -28,8 +28,9 @@ from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, needed_by
 from solver_placement.comparison.yardstick import decisive, with_guarantees
 from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource, without_resource
+from solver_placement.objectives.names import DEFAULT
 from solver_placement.reservations import reservation_caveats
-from solver_placement.solve import DEFAULT, READS, supported_features
+from solver_placement.supported import READS, supported_features
 
 
 def _solve(

@@ -20,7 +20,7 @@ from gangproof.placements.wording.placement import (
 )
 from reference.cluster import total
 from reference.cluster.reasons import CaveatCode
-from reference.dynamics.model import DEADLINE
+from reference.dynamics.deadlines import DEADLINE
 from reference.errors import sample
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.runs import DefaultRuns
 from gangproof.review.whatif.durations import Duration, Durations
 from reference.dynamics import Action, Event, State
-from reference.dynamics.model import DEADLINE
+from reference.dynamics.deadlines import DEADLINE
 from reference.errors import sample
 
 _MICROSECONDS = 10**6

@@ -36,7 +36,7 @@ class KueueCounting(Proof):
             if each.is_victim
             or name in self._services
             or self._gangs[name].workload not in model.snapshot.running
-            or model.controllers.has_pods_to_run(model.snapshot, self._gangs[name].workload)
+            or model.controllers.progress.has_pods_to_run(model.snapshot, self._gangs[name].workload)
         }
         config = self._contest.settings.pods_ready
         self._blocks = config is not None and config.block_admission

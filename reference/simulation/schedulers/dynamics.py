@@ -10,8 +10,8 @@ from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, Ru
 from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
-from reference.dynamics.controllers import PAST_DEADLINE
-from reference.dynamics.model import DEADLINE
+from reference.dynamics.deadlines import DEADLINE
+from reference.dynamics.pod_loss import PAST_DEADLINE
 from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
@@ -190,7 +190,7 @@ class DynamicsScheduler:
                 del self._stage_ends[name]
             elif overdue := self._overdue(now):
                 self._expired.add(overdue)
-                self._change(self._model.controllers.give_up(self._state, overdue, overdue))
+                self._change(self._model.controllers.losses.give_up(self._state, overdue, overdue))
             elif timer := self._due(now):
                 if timer.name == DEADLINE:
                     self._expired.add(self._state.gangs[timer.gang].workload)
@@ -211,7 +211,11 @@ class DynamicsScheduler:
     def _stage_over(self, now: int) -> str:
         """Return a workload whose present stage has run for its time, with all its pods."""
         present = self._state.members if self._stages else ()
-        stages = ((name, self._model.controllers.stage(self._state, name)) for name in self._stages if name in present)
+        stages = (
+            (name, self._model.controllers.progress.stage(self._state, name))
+            for name in self._stages
+            if name in present
+        )
         running = [name for name, stage in stages if stage and stage.is_whole]
         self._stage_ends = {name: self._stage_ends.get(name, now + self._stages[name]) for name in running}
         return next((name for name, time in self._stage_ends.items() if time <= now), "")

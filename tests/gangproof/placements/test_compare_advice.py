@@ -10,7 +10,7 @@ import pytest
 
 import gangproof as gp
 from gangproof.cli import run
-from solver_placement.comparison import compare as engine
+from solver_placement.comparison import smallest_cases
 from tests.helpers.gangproof.answers import printed
 
 BADLY_PACKED = [{"name": "tune", "members": 2, "gpus": 2, "cpus": 8}, {"name": "train", "gpus": 8, "cpus": 8}]
@@ -186,8 +186,10 @@ def test_a_worst_case_without_a_ranking_draws_ties_too():
 def searches(monkeypatch):
     """The inputs on which a witness has been sought."""
     inputs = []
-    find = engine.find_witness
-    monkeypatch.setattr(engine, "find_witness", lambda *own, **more: inputs.append(own[0]) or find(*own, **more))
+    find = smallest_cases.find_witness
+    monkeypatch.setattr(
+        smallest_cases, "find_witness", lambda *own, **more: inputs.append(own[0]) or find(*own, **more)
+    )
     return inputs
 
 

@@ -13,7 +13,9 @@ from gangproof.placements.over_time.answer import notes
 from gangproof.review.summary import placement_summary
 from reference.manifests import to_native
 from solver_placement.answer import Phase, left_out
-from solver_placement.solve import _best_of
+from solver_placement.comparison.settings import Contender
+from solver_placement.comparison.smallest_cases import with_witnesses
+from solver_placement.routes import _best_of
 from tests.helpers.gangproof.answers import printed
 
 RACK = (gp.TopologyConstraint(("rack",)),)
@@ -105,13 +107,13 @@ def test_only_the_tie_break_may_be_unproved_in_a_pass(monkeypatch, capsys, tmp_p
 
 
 def test_a_witness_search_without_time_is_not_called_a_search():
-    from solver_placement.comparison.compare import _witness
-
     result = gp.compare(WIDE, idle, witness=False)
-    found = result.comparison
-    witness, note = _witness(result.cluster, result.policies, found.policies, found.solution, 0, 0, result.objectives)
-    assert witness is None
-    assert "time limit" in note
+    contenders = dict.fromkeys(result.policies, Contender(result.cluster))
+    found = with_witnesses(
+        result.comparison, result.policies, contenders, seconds=0, seed=0, objectives=result.objectives
+    )
+    assert found.witness is None
+    assert "time limit" in found.witness_note
 
 
 def test_a_percent_sign_stays_with_its_number():

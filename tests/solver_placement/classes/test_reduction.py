@@ -21,6 +21,7 @@ from reference.cluster import (
 )
 from reference.validate import validate
 from solver_placement import ProblemTooLarge, solve
+from solver_placement.classes.naming import to_packing, to_placement
 from solver_placement.classes.problem import Packing, Unsound
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.methods.greedy_start import greedy_start
@@ -164,9 +165,9 @@ def test_methods_that_cannot_be_used_are_named() -> None:
 def test_there_and_back(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
     packing = greedy_start(problem)
-    placement = problem.invert(packing, "waits")
+    placement = to_placement(problem, packing, "waits")
     assert validate(cluster, placement) == []
-    assert problem.pack(placement) == packing
+    assert to_packing(problem, placement) == packing
     assert len(placement.admitted) == sum(packing.gangs)
 
 

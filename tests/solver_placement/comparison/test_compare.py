@@ -166,7 +166,7 @@ def test_every_solver_result_is_validated(monkeypatch: pytest.MonkeyPatch) -> No
         return replace(cluster, nodes=tuple(replace(n, capacity=n.capacity * 9) for n in cluster.nodes))
 
     assert gangproof.place(crowded()).refusals == ()
-    monkeypatch.setattr(sys.modules["solver_placement.solve"], "as_resources", roomier)
+    monkeypatch.setattr(sys.modules["solver_placement.routes"], "as_resources", roomier)
     assert solve(crowded()).refusals
     assert compare(crowded(), {}, time_limit=20).refused
     with pytest.raises(Unsound, match="failed validation"):

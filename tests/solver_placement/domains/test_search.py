@@ -32,7 +32,8 @@ from solver_placement import solve
 from solver_placement.domains.rules import separate
 from solver_placement.domains.search import search_domains
 from solver_placement.effort import Effort
-from solver_placement.solve import METHODS, SUPPORTED_FEATURES
+from solver_placement.methods.by_name import METHODS
+from solver_placement.supported import SUPPORTED_FEATURES
 from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.samples import example_count
 

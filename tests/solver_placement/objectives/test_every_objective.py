@@ -16,8 +16,8 @@ from solver_placement.comparison.compare import compare
 from solver_placement.explain.constraints import constraints
 from solver_placement.explain.edits import all_of
 from solver_placement.formulations import layouts
+from solver_placement.methods.by_name import METHODS
 from solver_placement.objectives.names import OBJECTIVES
-from solver_placement.solve import METHODS
 from tests.helpers.reference.all_policies import ALL_POLICIES, SUPPORTED_FEATURES
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.every_placement import check_methods, good_placements, tiny

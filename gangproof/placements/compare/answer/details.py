@@ -21,7 +21,6 @@ from gangproof.placements.wording.nodes import folded_nodes, node_figure, node_t
 from gangproof.placements.wording.placement import incomplete_gangs
 from gangproof.placements.wording.witness import free, left_out, merged_rows, whole_request
 from reference.errors import series
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.requeues import moves_by_job
 
 if TYPE_CHECKING:

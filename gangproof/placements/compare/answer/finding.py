@@ -13,8 +13,8 @@ from gangproof.output.text import WIDTH
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Cluster
 from reference.errors import series
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.regrets import Regret
+from solver_placement.comparison.results import PolicyResult
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import Compared

@@ -14,10 +14,10 @@ from reference.cluster import VCORE, Resources
 from reference.errors import sample, series
 from reference.manifests.quantity import is_gpu
 from solver_placement.answer import Phase
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
 from solver_placement.comparison.order_price import OrderPrice
 from solver_placement.comparison.preferences import Preference
+from solver_placement.comparison.results import PolicyResult
 from solver_placement.comparison.scarce_resource import CPU, GPU, amount_of
 from solver_placement.objectives.amount import without_resource
 

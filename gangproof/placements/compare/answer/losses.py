@@ -10,8 +10,8 @@ from gangproof.placements.compare.answer.regrets import amount_in_phase, decisio
 from gangproof.placements.wording.amounts import amount_text
 from reference.cluster import PODS, Cluster
 from reference.errors import series
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
+from solver_placement.comparison.results import PolicyResult
 
 _NAMED_GANGS: Final = 3
 

@@ -11,7 +11,7 @@ from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES
 from gangproof.placements.compare.answer.settings import ON_THIS_INPUT
 from gangproof.placements.wording.amounts import amount_text
 from reference.errors import series
-from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.results import PolicyResult
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import Compared

@@ -18,8 +18,8 @@ from gangproof.placements.compare.answer.table import optima
 from gangproof.placements.figures.key import Key
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
 from reference.cluster import Placement
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.regrets import Regret
+from solver_placement.comparison.results import PolicyResult
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import ComparisonReport

@@ -26,9 +26,9 @@ from gangproof.placements.wording.amounts import amount_text
 from reference.cluster import ReasonCode
 from reference.errors import series
 from reference.framework.registry import is_external
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
 from solver_placement.comparison.losses import Losses, PackingLoss
+from solver_placement.comparison.results import PolicyResult
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import Compared

@@ -13,8 +13,8 @@ from reference.cluster.node import DEVICE
 from reference.errors import series
 from reference.manifests.quantity import is_gpu
 from solver_placement.answer import Phase
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.regrets import Mistake, Regret, Regrets
+from solver_placement.comparison.results import PolicyResult
 from solver_placement.objectives.amount import counted_resource
 
 _MAX_REGRETS: Final = 3

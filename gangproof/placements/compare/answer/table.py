@@ -16,8 +16,8 @@ from gangproof.placements.compare.rows import amount_started
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from reference.cluster import Cluster, Placement
 from solver_placement.answer import Phase, Solution
-from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.requeues import moves_by_job
+from solver_placement.comparison.results import PolicyResult
 from solver_placement.comparison.yardstick import ObjectiveGap
 from solver_placement.objectives.amount import AMOUNT, counted_resource
 
