@@ -14,6 +14,13 @@ from typing import Final
 
 from gangproof.analysis.conditions import Condition
 from gangproof.analysis.policies import indirect_doubts, policy_doubts
+from gangproof.analysis.profiles.registry import (
+    installation_caveats,
+    profile_of,
+    scheduler_of,
+    stand_in_caveats,
+    system_of,
+)
 from gangproof.analysis.proofs.prover import Hint, Prover
 from gangproof.analysis.regions import effort
 from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support, victim_races
@@ -25,7 +32,6 @@ from gangproof.analysis.verification.leaks import leak_caveats
 from gangproof.analysis.verification.parts import Part, split
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
-from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats, system_of
 from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
 from reference.cluster.cards import has_shares
 from reference.cluster.features import Feature, reduce_with_caveats

@@ -15,11 +15,11 @@ from typing import Final
 
 from gangproof.analysis.arrivals import Arrivals
 from gangproof.analysis.policies import policy_doubts
+from gangproof.analysis.profiles.registry import DEFAULT_POLICIES, profile_of
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.rules import Rules
-from gangproof.systems import DEFAULT_POLICIES, profile_of
 from reference.cluster import Cluster
 from reference.errors import sample
 

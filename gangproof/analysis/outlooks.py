@@ -23,6 +23,7 @@ from gangproof.analysis.one_order import failing_starts
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
 from gangproof.analysis.policies import POLICY_CODES, admission_conditions
+from gangproof.analysis.profiles.registry import stand_in_caveats
 from gangproof.analysis.samples import PoolSamples, by_pool
 from gangproof.analysis.separate_jobs import SeparateJobs
 from gangproof.analysis.slots import occupants, room
@@ -33,7 +34,6 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import prefixed
 from gangproof.analysis.verification.leaks import possible_leaks
 from gangproof.analysis.verification.runs import cause_of
-from gangproof.systems import stand_in_caveats
 from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode, Resources
 from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.reasons import MAY_EXIST, CaveatCode

@@ -84,7 +84,7 @@ shared_gpus_option = click.option(
 
 def system_option(command: Command) -> Command:
     """Add ``--system``. Only commands that have it import the cluster model, which takes as long as a small check."""
-    from gangproof.systems import SYSTEMS
+    from gangproof.analysis.profiles.registry import SYSTEMS
 
     return single_option(
         "--system",

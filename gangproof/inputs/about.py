@@ -6,10 +6,10 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Final
 
+from gangproof.analysis.profiles.registry import release_of
+from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.built_cluster import name_warnings
 from gangproof.output.answer import Answer
-from gangproof.systems import release_of
-from gangproof.systems.releases import Release
 from reference.cluster import Cluster
 from reference.manifests.native.order import order_warnings
 

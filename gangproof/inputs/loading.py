@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias, overload
 
 import reference.manifests
+from gangproof.analysis.profiles.registry import SYSTEMS
 from gangproof.inputs.built_cluster import missing_names, name_warnings, normalised
 from gangproof.inputs.in_memory import rows_of
 from gangproof.runtime.arguments import StrPath, check_choice
 from gangproof.runtime.errors import UsageError
-from gangproof.systems import SYSTEMS
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
 from reference.framework import PolicyLike, get_policy, policy_names

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Final
 
 import reference.manifests
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.loading import Input, Loaded, paths_of
 from gangproof.inputs.placement_settings import with_setting
 from gangproof.runtime.errors import UsageError
-from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster, Effect
 from reference.errors import InputError, series
 from reference.framework.registry import is_external

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from gangproof.analysis.profiles.registry import releases_of
 from gangproof.review.subject import Subject
-from gangproof.systems import releases_of
 from gangproof.systems.kueue.backing import unbacked_quotas
 from reference.cluster import Application, Cluster
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy

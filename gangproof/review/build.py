@@ -12,6 +12,7 @@ from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects,
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.lasting import lasting
+from gangproof.analysis.profiles.registry import default_policy, stand_in_caveats
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.start_status import doubts_of
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
@@ -23,7 +24,6 @@ from gangproof.review.checks import Check
 from gangproof.review.fixes.results import Fixes
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
 from gangproof.review.subject import Subject, read
-from gangproof.systems import default_policy, stand_in_caveats
 from gangproof.systems.remedies.scope import is_small
 from model.results.verdict import Outcome
 from reference.cluster import Application, Caveat, Cluster

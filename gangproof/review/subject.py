@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from gangproof.analysis.profiles.registry import release_of
+from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.loading import is_ray_input
 from gangproof.review.lint.rules import Finding, cluster_findings, ray_findings
-from gangproof.systems import release_of
-from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster, Effect
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load

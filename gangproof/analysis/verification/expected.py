@@ -11,13 +11,13 @@ from dataclasses import replace
 from functools import cache
 from typing import Final, Protocol
 
+from gangproof.analysis.profiles.profile import Profile
 from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.headroom import Headroom, reachable_nodes
 from gangproof.analysis.verification.inventory import at_worst
 from gangproof.analysis.verification.rules import Rules, full_size
 from gangproof.analysis.verification.suspects import Counting
-from gangproof.systems.profile import Profile
 from reference.cluster import (
     NOTHING,
     PODS,

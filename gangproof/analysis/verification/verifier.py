@@ -7,11 +7,11 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from gangproof.analysis import questions as answers
+from gangproof.analysis.profiles.registry import DEFAULT_POLICIES, profile_of
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted, time_share
 from gangproof.analysis.verification.qualification import qualified
 from gangproof.analysis.verification.results import Question, Result, Verdict, Verification
-from gangproof.systems import DEFAULT_POLICIES, profile_of
 from reference.cluster import Cluster
 from reference.schedulers.limits import refuse_too_many_pods
 

@@ -7,13 +7,13 @@ from collections.abc import Hashable, Iterator
 from typing import Final, NamedTuple, TypeAlias
 
 from gangproof.analysis.facts import Facts
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.search import Node, Search
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.designs.reproduction.plan import Plan, Symptoms
 from gangproof.designs.reproduction.result import Status
 from gangproof.designs.reproduction.translation import NAMESPACE
-from gangproof.systems import default_policy
 from reference.cluster import Cluster, ReasonCode
 from reference.dynamics import Action, Event, Model, State, Transitions
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.job_table import policy_for
 from gangproof.inputs.loading import Input, JobTable, Loaded
 from gangproof.inputs.setups import Setups, unread_settings
 from gangproof.placements.compare.contenders import Chosen, Row, configured, packers_beside, rows_of
-from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster
 
 

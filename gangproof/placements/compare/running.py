@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 
 from gangproof.analysis.input_doubts import input_doubts
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of, system_of
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.placements.compare.contenders import Row, with_common_rules
 from gangproof.placements.compare.decision_order import decision_order
@@ -16,8 +17,8 @@ from gangproof.placements.compare.helpful_setting import SettingTrials, try_sett
 from gangproof.placements.compare.pod_replay import PodReplay, replay_running_pods
 from gangproof.placements.compare.result import Compared
 from gangproof.placements.compare.tie_outcomes import TieBudget, TieSearch
-from gangproof.systems import default_policy, run_scheduler, scheduler_of, system_of
 from gangproof.systems.moves.results import AdvisedPlan
+from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.features import Feature
 from reference.errors import sample

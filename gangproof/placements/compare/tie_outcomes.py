@@ -11,8 +11,8 @@ from functools import partial
 from typing import Final, TypeVar
 
 from gangproof.analysis.ample_room import always_has_room
+from gangproof.analysis.profiles.registry import scheduler_of, system_of
 from gangproof.placements.compare.contenders import Row
-from gangproof.systems import scheduler_of, system_of
 from reference.cluster import Cluster, Placement
 from reference.dynamics import Model
 from reference.dynamics.ties import distinct_nodes

@@ -9,15 +9,15 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import Any, Final
 
+from gangproof.analysis.profiles.registry import release_of
+from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.loading import RAY
 from gangproof.output.answer import Answer, Json
 from gangproof.output.rows import Row, number
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.launches.answer import all_sides, launches_document
 from gangproof.placements.launches.json import COMPARE_RAY
-from gangproof.systems import release_of
 from gangproof.systems.ray.demand import RayAnalysis
-from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster, Placement
 from reference.schedulers.ray.as_cluster import Decision, decide
 from reference.schedulers.ray.holdings import UNIT, exact

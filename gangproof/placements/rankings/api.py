@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from fractions import Fraction
 from pathlib import Path
 
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.analysis.start_status import doubts_of, statuses_in_run
 from gangproof.inputs.job_table import policy_for, with_table
 from gangproof.inputs.kinds import Nodes, Table
@@ -25,7 +26,7 @@ from gangproof.placements.rankings.worst_inputs import search_worst, worst_files
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_text
 from gangproof.runtime.progress import Status, shows_progress
-from gangproof.systems import default_policy, run_scheduler, scheduler_of
+from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Caveat, Effect, Placement
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, scarce_resource

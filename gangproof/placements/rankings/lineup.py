@@ -6,13 +6,13 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from gangproof.analysis.profiles.registry import default_policy, stand_in_caveats
 from gangproof.inputs.loading import Loaded
 from gangproof.inputs.setups import Setups, unread_settings
 from gangproof.placements.compare.contenders import Chosen, Row, configured, packers_beside, rows_of, with_common_rules
 from gangproof.placements.compare.dropped_rules import DroppedRule, dropped_for_all
 from gangproof.placements.compare.helpful_setting import candidates
 from gangproof.placements.rankings.emptying import emptied
-from gangproof.systems import default_policy, stand_in_caveats
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
 from reference.framework.registry import is_external

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Final
 
+from gangproof.analysis.profiles.registry import default_policy, system_of
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.workloads import Shapes, at_most
 from gangproof.placements.rankings.drawing import Drawer
-from gangproof.systems import default_policy, system_of
 from reference.cluster import Cluster, Node, Placement
 from reference.errors import InputError
 from reference.framework import get_policy

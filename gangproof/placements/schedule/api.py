@@ -9,6 +9,7 @@ from typing import Final, overload
 
 from gangproof.analysis.input_doubts import input_doubts
 from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
+from gangproof.analysis.profiles.registry import default_policy, release_of, scheduler_of
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import gang_rows
@@ -25,7 +26,7 @@ from gangproof.placements.schedule.ray_answer import Autoscaled
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
-from gangproof.systems import default_policy, release_of, run_scheduler, scheduler_of
+from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.framework.registry import without_validation

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, Literal
 
+from gangproof.analysis.profiles.releases import Release
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Hint, Table
 from gangproof.output.rows import Row
 from gangproof.placements.wording.placement import caveat_list, release_line
-from gangproof.systems.releases import Release
 from reference.cluster import Caveat
 from reference.schedulers.ray.dynamics import request_name
 from reference.schedulers.ray.node import NodeStatus, Source

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final, Literal
 
 from gangproof.analysis.input_doubts import doubts_over_time
+from gangproof.analysis.profiles.registry import default_policy, installation_caveats, stand_in_caveats, system_of
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
@@ -32,7 +33,6 @@ from gangproof.runtime.arguments import StrPath, value_text, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
-from gangproof.systems import default_policy, installation_caveats, stand_in_caveats, system_of
 from reference.cluster import Caveat, Cluster
 from reference.cluster.cards import device_resources, with_whole_cards
 from reference.cluster.edits import is_expected_to_finish

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from gangproof.analysis.profiles.releases import Release
 from gangproof.output.document import Block, Hint, Labelled, Lines, Table
 from gangproof.output.text import MAX_ROWS, NO_BREAK, WIDTH, counted
 from gangproof.placements.wording.amounts import show_resources
-from gangproof.systems.releases import Release
 from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.cluster.reasons import Effect

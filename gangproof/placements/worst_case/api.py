@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from pathlib import Path
 
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import gang_rows
 from gangproof.inputs.job_table import objectives_for, policy_for, with_table
@@ -26,7 +27,6 @@ from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import Status, shows_progress
-from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster, Placement
 from reference.framework import get_policy
 from reference.framework.ties import TIE_SEED

@@ -18,6 +18,7 @@ from gangproof.analysis.editing.work import identity
 from gangproof.analysis.inquiry import investigate
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlooks import Outlooks
+from gangproof.analysis.profiles.registry import default_policy, profile_of
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -25,7 +26,6 @@ from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from gangproof.review.fixes.parts import Part, part_of
 from gangproof.review.fixes.results import PendingPods
 from gangproof.review.fixes.rollout import Rollout
-from gangproof.systems import default_policy, profile_of
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.scope import Scope, is_small
 from gangproof.systems.remedies.workloads import leaks

@@ -15,6 +15,7 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.text import NotEditable
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.policies import admission_conditions, policy_doubts, without_policies
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.analysis.verification.budget import OutOfTime, clock
@@ -24,7 +25,6 @@ from gangproof.review.fixes.patches import base_directory, patched_texts, unifie
 from gangproof.review.fixes.plan import Plan, Refused, Stage
 from gangproof.review.fixes.results import Fix, PendingPods
 from gangproof.review.fixes.rollout import Rollout, Version
-from gangproof.systems import default_policy, scheduler_of
 from gangproof.systems.remedies.node_pools import is_visible_to_autoscaler
 from gangproof.systems.remedies.scope import Scope, is_small, size_of
 from gangproof.systems.remedies.setting import Change

@@ -18,6 +18,8 @@ from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
+from gangproof.analysis.profiles.registry import default_policy, release_of
+from gangproof.analysis.profiles.releases import Release
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.start_status import doubts_of, start_status
 from gangproof.analysis.support import Support
@@ -32,9 +34,7 @@ from gangproof.review.pending.json import PENDING
 from gangproof.runtime.arguments import with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
-from gangproof.systems import default_policy, release_of
 from gangproof.systems.ray.demand import RayAnalysis
-from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster, Placement, Queue, Reason, ReasonCode, Resources
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample

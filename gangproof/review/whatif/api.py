@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from gangproof.analysis.editing.source import Documents
 from gangproof.analysis.eviction_loops import eviction_loops
 from gangproof.analysis.losses import lost_in, uncertain_losses
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
 from gangproof.inputs.loading import check_system, paths_of, recognising_ray
 from gangproof.review.change import Change
@@ -29,7 +30,6 @@ from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import shows_progress
-from gangproof.systems import default_policy
 from reference.cluster import Cluster
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model

@@ -11,11 +11,11 @@ from dataclasses import dataclass, replace
 from gangproof.analysis.deletions import with_deleted_pods, with_late_pods
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.losses import racing_jobs
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.analysis.reductions import Immediate
 from gangproof.analysis.regions import effort
 from gangproof.analysis.search import Search
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import Caveat, Cluster, Effect, Operator, RunningPod
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Action, Event, Model, State, Transitions

@@ -10,6 +10,7 @@ from dataclasses import replace
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.losses import losses, uncertain_losses, with_fragile_pods_pinned
 from gangproof.analysis.opening import starts_in
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.start_status import Start, StartStatus
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, time_left
@@ -18,7 +19,6 @@ from gangproof.review.whatif.changes import Changed
 from gangproof.review.whatif.durations import Durations
 from gangproof.review.whatif.result import GangAnswer, Moves, Victim, may_start_now
 from gangproof.review.whatif.timing import Timing
-from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster, GangState, Placement, Reason, ReasonCode
 from reference.dynamics import Model
 from reference.errors import sample

@@ -10,11 +10,11 @@ from typing import Final
 
 from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.losses import losses
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted, time_share
 from gangproof.review.whatif.changes import Changed
 from gangproof.review.whatif.drains import drain_nodes
-from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster, Effect, RunningPod
 from reference.errors import sample
 

@@ -1,5 +1,5 @@
 """The profile of the coscheduling plugin."""
 
-from gangproof.systems.profile import Profile
+from gangproof.analysis.profiles.profile import Profile
 
 PROFILE = Profile(remedies="gangproof.systems.kubernetes.remedies:KubernetesRemedies")

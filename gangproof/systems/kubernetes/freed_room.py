@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from gangproof.systems.releases import Prediction
+from gangproof.analysis.profiles.releases import Prediction
 from reference.cluster import Caveat, Cluster, Effect
 
 SUBJECT = "freed room"

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, NamedTuple
 
-from gangproof.systems.profile import SettingsChange
+from gangproof.analysis.profiles.profile import SettingsChange
 from reference.cluster import Cluster, Settings
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy, QueueSpec
 from reference.errors import series

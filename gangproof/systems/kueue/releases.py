@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
 from gangproof.systems.kueue.retries import behind_other_cohorts, behind_other_pods
-from gangproof.systems.releases import Difference, Effect, Prediction, Releases
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy
 from reference.manifests.core.releases import version_of

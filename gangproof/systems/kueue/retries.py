@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.systems.releases import Prediction
+from gangproof.analysis.profiles.releases import Prediction
 from reference.cluster import Application, Cluster
 from reference.cluster.edits import is_expected_to_finish, is_long_running
 from reference.cluster.settings.kueue import Workload

@@ -10,16 +10,17 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.analysis.losses import losses
+from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.analysis.search import Search
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.systems import run_scheduler, scheduler_of
 from gangproof.systems.moves.batches import Batches, BatchMaker
 from gangproof.systems.moves.commands import with_commands
 from gangproof.systems.moves.counting import any_nodes_will_do
 from gangproof.systems.moves.following import Failure, Following, Progress
 from gangproof.systems.moves.pods import BoundPods
 from gangproof.systems.moves.results import AdvisedPlan, PlanHarm
+from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Cluster, Placement, RunningPod
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model

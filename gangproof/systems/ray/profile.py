@@ -1,5 +1,5 @@
 """The profile of Ray."""
 
-from gangproof.systems.profile import Profile
+from gangproof.analysis.profiles.profile import Profile
 
 PROFILE = Profile()

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
-from gangproof.systems.releases import Difference, Effect, Prediction, Releases
+from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
 from reference.cluster import Caveat
 from reference.cluster import Effect as CaveatEffect
 from reference.manifests.core.releases import version_of

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache
 
-from gangproof.systems.releases import Prediction
+from gangproof.analysis.profiles.releases import Prediction
 from gangproof.systems.volcano.misfits import MAY_STAY, may_never_get_pods, possible_misfits
 from reference.cluster import (
     Application,

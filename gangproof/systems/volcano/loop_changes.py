@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial
 
-from gangproof.systems.profile import SettingsChange
+from gangproof.analysis.profiles.profile import SettingsChange
 from reference.cluster import Cluster, Settings
 from reference.errors import series
 

@@ -1,6 +1,6 @@
 """The profile of Volcano."""
 
-from gangproof.systems.profile import Profile
+from gangproof.analysis.profiles.profile import Profile
 from gangproof.systems.volcano.arrivals import VolcanoArrivals
 from gangproof.systems.volcano.dynamics import VolcanoScheduler
 from gangproof.systems.volcano.loop_changes import loop_changes

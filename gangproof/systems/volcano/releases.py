@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gangproof.systems.releases import Difference, Effect, Prediction, Releases
+from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
 from gangproof.systems.volcano.limited_root import blocked_by_the_root, helped_by_the_root, is_hierarchical, minimum_of
 from reference.cluster import NOTHING, PODS, Application, Cluster, EvictionRule, Queue, ReasonCode, Resources, total
 from reference.cluster.reasons import Reason

@@ -1,6 +1,6 @@
 """The profile of YuniKorn."""
 
-from gangproof.systems.profile import Profile
+from gangproof.analysis.profiles.profile import Profile
 from gangproof.systems.yunikorn.arrivals import YuniKornArrivals
 from gangproof.systems.yunikorn.counting import YuniKornCounting
 from gangproof.systems.yunikorn.dynamics import YuniKornScheduler

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from gangproof.systems.releases import Difference, Effect, Prediction, Releases
+from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
 from reference.cluster import Application
 
 

@@ -12,10 +12,10 @@ from hypothesis import strategies as st
 
 import gangproof
 from gangproof.analysis.diagnosis import Outlook
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.systems import default_policy
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.ray.verdicts import verify_ray
 from reference.cluster import ReasonCode, RunningPod

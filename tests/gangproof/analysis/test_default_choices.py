@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.analysis.search import Search
-from gangproof.systems import default_policy, scheduler_of
 from reference.dynamics import Model, Transitions
 from reference.dynamics import model as model_module
 from tests.gangproof.analysis.test_consistency import SYSTEMS, drawn

@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 
-from gangproof.systems import default_policy, scheduler_of
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Action, Event, Model, Transitions
 from reference.manifests import load

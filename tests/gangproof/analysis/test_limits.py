@@ -9,10 +9,10 @@ import pytest
 
 import gangproof
 from gangproof.analysis.diagnosis import Outlook, prospects
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification import Question, Verdict, verifier, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.systems import default_policy
 from tests.gangproof.analysis.test_verdicts import cluster, gang, with_pods
 from tests.helpers.gangproof.false_answers import search_of
 from tests.helpers.gangproof.small_clusters import evicting_snapshot, snapshot

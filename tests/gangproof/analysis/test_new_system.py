@@ -4,6 +4,7 @@ import textwrap
 
 import gangproof
 from gangproof import systems
+from gangproof.analysis.profiles.registry import DEFAULT_POLICIES
 from gangproof.analysis.verification import verify
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.framework import registry
@@ -11,7 +12,7 @@ from reference.framework import registry
 FOLDER = {
     "profile.py": """
         from gangproof.systems.lifo.rules import LifoRules
-        from gangproof.systems.profile import Profile
+        from gangproof.analysis.profiles.profile import Profile
 
         PROFILE = Profile(rules=LifoRules)
     """,
@@ -27,7 +28,7 @@ FOLDER = {
         POLICY = Policy("lifo", schedule)
     """,
     "releases.py": """
-        from gangproof.systems.releases import Releases
+        from gangproof.analysis.profiles.releases import Releases
 
         RELEASES = Releases("lifo", "1.0")
     """,
@@ -46,7 +47,7 @@ def test_a_new_system_gets_verdicts_and_outlooks(tmp_path, monkeypatch):
     for name, text in FOLDER.items():
         (tmp_path / "lifo" / name).write_text(textwrap.dedent(text))
     monkeypatch.setattr(systems, "__path__", [*systems.__path__, str(tmp_path)])
-    monkeypatch.setitem(systems.DEFAULT_POLICIES, "lifo", "lifo")
+    monkeypatch.setitem(DEFAULT_POLICIES, "lifo", "lifo")
     monkeypatch.setitem(registry._LOCATIONS, "lifo", "gangproof.systems.lifo.policy:POLICY")
 
     sizes = {"old": 3, "new": 3, "huge": 5}

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from gangproof.analysis.diagnosis import Outlook
-from gangproof.systems import default_policy
+from gangproof.analysis.profiles.registry import default_policy
 from reference.cluster import InterPodConstraints, Queue, QueueTree, Settings
 from reference.cluster.neighbours import PodAffinityTerm
 from reference.cluster.node import Operator, Requirement

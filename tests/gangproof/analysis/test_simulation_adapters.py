@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 import gangproof
-from gangproof.systems import default_policy, scheduler_of
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from reference.cluster import Application, Cluster, GangStyle, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.features import reduce_to
 from reference.cluster.status import Lifetime

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 import gangproof
-from gangproof.systems import scheduler_of
+from gangproof.analysis.profiles.registry import scheduler_of
 from reference.dynamics import Model
 from reference.simulation import make, simulate
 from reference.simulation.schedulers.dynamics import DynamicsScheduler

@@ -10,11 +10,11 @@ import pytest
 
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.inquiry import Attempt
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.regions import before_timeouts
 from gangproof.analysis.search import Search
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.systems import default_policy
 from reference.cluster import (
     Application,
     Cluster,

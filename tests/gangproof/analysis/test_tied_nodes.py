@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from gangproof.systems import scheduler_of
+from gangproof.analysis.profiles.registry import scheduler_of
 from reference.cluster.topology import TopologyConstraint
 from reference.dynamics import Action, Event, Model, Transitions
 from reference.framework.choices import every_outcome

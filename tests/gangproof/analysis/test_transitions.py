@@ -7,9 +7,9 @@ from random import Random
 import pytest
 
 from gangproof.analysis.diagnosis import Outlook, prospects
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import GangState, GangStatus, Queue, QueueTree, Resources, Settings
 from reference.cluster.controller import Controller, PodLoss
 from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings

@@ -7,10 +7,10 @@ from random import Random
 
 import pytest
 
+from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import DefaultRuns
-from gangproof.systems import scheduler_of
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.systems import scheduler_of
+from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.systems.kueue.simulation import KueueAdapter, with_adapter
 from reference.cluster import Application, InterPodConstraints, Resources, TaskGroup
 from reference.cluster.node import Operator, Requirement

@@ -6,7 +6,7 @@ import pytest
 
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
-from gangproof.systems import scheduler_of
+from gangproof.analysis.profiles.registry import scheduler_of
 from reference.dynamics import Model
 from reference.framework.seeded_ties import SeededTies
 from reference.manifests import System

@@ -6,11 +6,11 @@ import pytest
 
 from gangproof.analysis.conditions import ConditionCode
 from gangproof.analysis.diagnosis import Outlook, prospects
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.review.build import review
 from gangproof.review.page import render
 from gangproof.review.problems import open_questions, problems
-from gangproof.systems import default_policy
 from reference.cluster import Resources
 from reference.cluster.controller import ResourceQuota
 from reference.dynamics import Event

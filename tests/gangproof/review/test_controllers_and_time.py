@@ -9,9 +9,9 @@ import pytest
 
 from gangproof import explain_pending, schedule, simulate_cluster, to_json
 from gangproof.analysis.diagnosis import Outlook
+from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.analysis.verification import Question, verify
 from gangproof.review.build import review
-from gangproof.systems import scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Model
 from reference.manifests import load

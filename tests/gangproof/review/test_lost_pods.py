@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from gangproof import explain_pending
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.review.build import review
-from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Model
 from reference.manifests import load

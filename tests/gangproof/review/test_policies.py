@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from gangproof.analysis.diagnosis import Outlook, prospects
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification import verify
 from gangproof.review.fixes.report import describe
 from gangproof.review.snapshots import Snapshot
 from gangproof.review.snapshots.redact import redact
-from gangproof.systems import default_policy
 from reference.manifests import System
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, created_gang, gang, generated, settings

@@ -3,9 +3,9 @@
 import pytest
 
 from gangproof.analysis.diagnosis import Outlook, prospects
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.review.snapshots import Snapshot
 from gangproof.review.snapshots.redact import redact
-from gangproof.systems import default_policy
 from reference.manifests import System
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import created_gang, gang, owned_by_job, settings

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 
+from gangproof.analysis.profiles.registry import SYSTEMS
 from gangproof.cli import run
 from gangproof.review.advisories import advisories
 from gangproof.review.build import Budget, build, review
@@ -17,7 +18,6 @@ from gangproof.review.difference import changes
 from gangproof.review.page import render
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read
-from gangproof.systems import SYSTEMS
 from model.results.verdict import Outcome
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.features import Feature

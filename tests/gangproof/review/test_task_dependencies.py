@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import gangproof
-from gangproof.systems import scheduler_of
+from gangproof.analysis.profiles.registry import scheduler_of
 from reference.dynamics.model import Model
 from tests.helpers.gangproof.review_objects import node, obj, pod, queue, volcano_job, written
 

@@ -10,11 +10,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from gangproof.analysis.diagnosis import BLOCKED, Outlook, prospects
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.expected import expected_caveats
 from gangproof.analysis.verification.headroom import max_usage
-from gangproof.systems import default_policy
 from reference.cluster import Effect, Resources
 from reference.framework import get_policy
 from reference.manifests import System, load

@@ -8,10 +8,10 @@ from dataclasses import replace
 import pytest
 
 import gangproof
+from gangproof.analysis.profiles.releases import Difference, Effect
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.review.advisories import advisories
 from gangproof.review.subject import read
-from gangproof.systems.releases import Difference, Effect
 from reference.manifests.core.releases import version_of
 from tests.helpers.paths import ROOT
 

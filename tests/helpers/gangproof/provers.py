@@ -6,10 +6,10 @@ import functools
 from collections.abc import Callable
 from typing import NamedTuple
 
+from gangproof.analysis.profiles.registry import default_policy, profile_of, scheduler_of
 from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
-from gangproof.systems import default_policy, profile_of, scheduler_of
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_with_caveats
 from reference.dynamics import Action, Event, Model

@@ -22,6 +22,7 @@ from gangproof.placements.wording.placement import incomplete_gangs
 from gangproof.placements.wording.witness import free, left_out, merged_rows, whole_request
 from reference.errors import series
 from solver_placement.comparison.requeues import moves_by_job
+from solver_placement.comparison.results import PolicyResult
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.result import ComparisonReport

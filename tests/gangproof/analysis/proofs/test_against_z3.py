@@ -6,11 +6,11 @@ from random import Random
 import pytest
 import z3
 
+from gangproof.analysis.profiles.registry import profile_of
 from gangproof.analysis.proofs import program
 from gangproof.analysis.proofs.remaining import Remaining
 from gangproof.analysis.proofs.solver import Solver
 from gangproof.analysis.verification.budget import Budget
-from gangproof.systems import profile_of
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from solver_placement import engine
 from tests.helpers.gangproof.provers import prover_of

@@ -6,10 +6,10 @@ from dataclasses import replace
 import pytest
 
 from gangproof.analysis.diagnosis import Outlook
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.symmetry import node_classes
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.systems import default_policy
 from reference.cluster import Settings
 from reference.cluster.settings.volcano import VolcanoSettings
 from tests.gangproof.analysis.test_verdicts import cluster, gang, verdicts, with_pods

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.analysis.search import Search
-from gangproof.systems import default_policy, scheduler_of
 from reference.dynamics import Model, Transitions
 from reference.manifests import load
 from tests.helpers.gangproof.fix_objects import YK, job, kueue_queues, node, obj, pods_of, saved, stored, yunikorn_conf

@@ -10,9 +10,9 @@ from reference.cluster import Settings
 
 if TYPE_CHECKING:
     from gangproof.analysis.arrivals import Arrivals
+    from gangproof.analysis.profiles.releases import Prediction
     from gangproof.analysis.verification.rules import Rules
     from gangproof.analysis.verification.suspects import ProofFactory
-    from gangproof.systems.releases import Prediction
     from reference.cluster import Caveat, Cluster
     from reference.dynamics import Scheduler
 

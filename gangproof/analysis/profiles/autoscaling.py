@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.systems.releases import Prediction
+from gangproof.analysis.profiles.releases import Prediction
 from reference.cluster import Caveat, Effect, Reason
 from reference.cluster.reasons import CaveatCode
 
