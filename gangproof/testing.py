@@ -40,6 +40,7 @@ from model.language import Machine
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import NO_FAULT
 from model.parameters.ranges.between import is_range
+from model.results.doubts import earned, first_doubt
 from model.results.main_properties import main_properties
 from model.results.trace import Value
 from model.results.verdict import Outcome, leading_violation
@@ -127,7 +128,7 @@ def assert_holds(
     machine = machine_of(spec, **parameters)
     for text in machine.warnings:
         warnings.warn(text, stacklevel=2)
-    verdict = explore(machine, symmetry=symmetry, time_limit=time_limit)
+    verdict = explore(machine, symmetry=symmetry, time_limit=time_limit, coverage=True)
     known = [p.name for p in verdict.properties]
     for name in only:
         if name not in known:
@@ -140,8 +141,9 @@ def assert_holds(
         told = leading_violation(failing, main=main_properties(machine, only))
         shown = [] if told is None else ["", str(with_evidence(machine, [told])[0].trace)]
         raise AssertionError("\n".join([f"{verdict.spec} does not hold", *reasons, *shown]))
-    if not only and verdict.outcome is not Outcome.HOLDS:
-        raise AssertionError(f"{verdict.spec} does not hold\n{headline(verdict)}")
+    if not earned(Outcome.HOLDS if only else verdict.outcome, verdict.warnings):
+        reason = f"UNKNOWN: {first_doubt(verdict.warnings)}" if only else headline(verdict)
+        raise AssertionError(f"{verdict.spec} does not hold\n{reason}")
     return Checked(**fields_of(verdict))
 
 

@@ -98,6 +98,7 @@ def command(
     options -= {"only", "assume", "draws"}
     if taken := parameters.keys() & (options | limits.keys()):
         raise click.UsageError(f"give {min(taken)} with --old and --new, because it is also the name of an option")
+    shown = traced[-1] if traced else None
     with Interrupts() as interrupts:
         found = gangproof.diff(
             *specs,
@@ -105,12 +106,12 @@ def command(
             new_parameters=_pairs(new_parameters, "NAME=VALUE"),
             refines=refines,
             mapping=_pairs(mapping, "'CELL = EXPRESSION'") or None,
+            html_for=shown,
             stop=interrupts.stop,
             **limits,
             **parameters,
         )
     check_properties(found.machines[1], traced, *(part.machines[1] for part in found.scopes))
-    shown = traced[-1] if traced else None
     if as_json:
         print_answer(found)
     else:

@@ -13,6 +13,7 @@ from gangproof.runtime.errors import UsageError
 from model.explore import INTERRUPTED
 from model.explore.search.limits import FIRST_VIOLATION, out_of_time
 from model.language import SpecError
+from model.language.machine.out_of_date import Note
 from model.language.terms.components import DEFAULT_SCOPE, Scope
 from model.parameters.building import Failure
 from model.results.verdict import Outcome, ScopeVerdict, Verdict
@@ -74,22 +75,28 @@ def assignments_in(scope: Scope, given: Sequence[str]) -> tuple[str, ...]:
     return (*given, *own)
 
 
-def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]]) -> tuple[str, ...]:
-    """Return a warning for each declared scope that `in_scopes` has left out."""
+def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]], *, are_required: bool) -> tuple[str, ...]:
+    """Return a warning for each declared scope that `in_scopes` has left out.
+
+    If the scopes ``are_required``, one that the spec does not reject leaves the answer in doubt.
+    """
     built = {scope.name for scope, _ in by_scope}
-    warnings = []
+    warnings: list[str] = []
     for _, instance in by_scope[:1]:
         known = inspect.signature(instance.function).parameters
         for scope in instance.machine.scopes:
             if scope.name in built:
                 continue
+            is_rejected = False
             if not scope.parameters.keys() <= known.keys():
                 why = f"to check it, let {instance.name} take **sizes and pass them on"
             elif names := _needing_a_tuple(scope, instance):
                 why = f"to check it, declare `{names[0]}: int | tuple[int, ...]`"
             else:
                 why = f"it does not fit {' '.join(instance.assignments) or 'the defaults of the variation'}"
-            warnings.append(f"the scope {scope.name} was not checked; {why}")
+                is_rejected = True
+            warning = f"the scope {scope.name} was not checked; {why}"
+            warnings.append(warning if are_required and not is_rejected else Note(warning))
     return tuple(warnings)
 
 

@@ -26,6 +26,7 @@ from model.difference.result import (
     PropertyChange,
     Trend,
 )
+from model.difference.same_values import at_values_of, is_same_scope
 from model.difference.sides import Check
 from model.difference.trends import Trends
 from model.explain.evidence import with_evidence
@@ -34,6 +35,7 @@ from model.explore import INTERRUPTED, Exploration, Progress
 from model.explore.search.budget import OutOfBudget
 from model.explore.search.limits import out_of_time
 from model.language import Action, Location, Machine
+from model.language.machine.out_of_date import Note
 from model.language.printing.helpers import HelperWording
 from model.language.terms.walking import walk
 from model.results.trace import in_steps
@@ -83,14 +85,15 @@ def difference(
 
     edits = list(edits_between(old, new)) if mapping is None else []
     redefined = redefined_properties(old, new) if any(edit.kind in _STATEMENTS for edit in edits) else set()
-    # With other parameters, a property is expected to say something else.
-    doubtful = redefined if is_same_scope(old, new) else set()
+    standard = at_values_of(new, old) if redefined else old
+    doubtful = redefined if standard is old or standard is None else redefined_properties(standard, new)
+    redefined = redefined | doubtful
     _ = new.warnings  # of the machine itself, which its copy then shares
     before = explore(old, memory_held=0)
     held = 0 if max_memory is None else max_memory - before.budget.spare
-    after = explore(with_old_statements(old, new, doubtful), memory_held=held)
+    after = explore(new if standard is None else with_old_statements(standard, new, doubtful), memory_held=held)
     comparison = _Comparison(before, after, observed, check, max_states)
-    failures = comparison.failures(doubtful, _only_fairer(old, new, doubtful)) if mapping is None else {}
+    failures = comparison.failures(doubtful, _only_fairer(standard or old, new, doubtful)) if mapping is None else {}
     generated = {each.name for each in old.properties if each.is_generated}
     # In each story, "the change" is the one from the old spec to the new one, even if the old one is a variation.
     old_verdict = _explained(before, {}, base=old)
@@ -123,8 +126,7 @@ def difference(
         )
         for name in olds | news
     )
-    warnings = [*dict.fromkeys((*old_verdict.warnings, *new_verdict.warnings)), *_other_parameters(old, new)]
-    warnings += no_longer_firing(before.verdict, after.verdict)
+    warnings = [*warnings_of_both(old_verdict, new_verdict), *map(Note, _other_parameters(old, new))]
     only_old = _with_pictures(old, comparison.inclusion("old", "new")) if mapping is None else None
     only_new = _with_pictures(new, comparison.inclusion("new", "old"))
     found = Difference(
@@ -264,11 +266,6 @@ def why_to_end(seconds: float, time_limit: float | None, stop: Callable[[], bool
     return out_of_time(time_limit) if time_limit is not None and seconds >= time_limit else None
 
 
-def is_same_scope(old: Machine, new: Machine) -> bool:
-    """Whether each parameter that both machines have has the same value in both."""
-    return all(new.parameters.get(name, value) == value for name, value in old.parameters.items())
-
-
 def _with_pictures(machine: Machine, found: Inclusion) -> Inclusion:
     return found if found.trace is None else replace(found, trace=illustrated(machine, found.trace))
 
@@ -313,12 +310,10 @@ def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, 
     return {at: frozenset(lines) for at, lines in texts.items()}
 
 
-def no_longer_firing(old: Verdict, new: Verdict) -> list[str]:
-    """Return a warning if some actions fire only in the old spec."""
-    names = [name for name in new.never_fired if name not in old.never_fired and new.coverage.complete]
-    if len(names) > 1:
-        return [f"no longer possible: {', '.join(names)}"]
-    return [f"{name} never fires in the new spec" for name in names]
+def warnings_of_both(old: Verdict, new: Verdict) -> list[str]:
+    """Return each warning once. A slip that only the old spec has cannot hide a fault of the new one."""
+    of_old = [text if text in new.warnings else Note(text) for text in old.warnings]
+    return list(dict.fromkeys([*of_old, *new.warnings]))
 
 
 def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:

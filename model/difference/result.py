@@ -10,19 +10,20 @@ from typing import Any, Final, NamedTuple
 
 from gangproof.runtime.errors import UnknownKeyError
 from model.language import Machine
+from model.language.machine.out_of_date import Note
 from model.language.terms.components import Scope
+from model.results.doubts import earned
 from model.results.drawn import Draws
 from model.results.main_properties import main_properties
 from model.results.trace import Trace, in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict, trace_rank
-from model.results.wording import listed_briefly
 
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
 
 DRAWN: Final = "drawn"
 """The name of a scope that the draws have added."""
 SLIP: Final = "a spec has a likely slip"
-NO_EFFECT: Final = "The change has no effect at these sizes, so it was not tested"
+NO_EFFECT: Final = Note("The change has no effect at these sizes, so it was not tested")
 
 
 class Change(enum.Enum):
@@ -274,25 +275,11 @@ class Inclusion:
 
 @dataclass(frozen=True, slots=True)
 class BrokenScope:
-    """A scope that was not asked for, and the ``command`` that compares the specs in it.
-
-    The new spec violates the ``properties`` there, and a longer search of the old spec has found no such violation.
-    """
+    """A scope that was not asked for, the ``properties`` that break in it, and the ``command`` that shows this."""
 
     name: str
     properties: tuple[str, ...]
     command: str
-
-    @property
-    def summary(self) -> str:
-        """What breaks, and where."""
-        verb = "is" if len(self.properties) == 1 else "are"
-        return f"{listed_briefly(self.properties)} {verb} violated in the scope {self.name}"
-
-    @property
-    def warning(self) -> str:
-        """The summary and the command."""
-        return f"{self.summary}. To see it: {self.command}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -323,7 +310,7 @@ class Difference:
     has_no_effect: bool = field(default=False, kw_only=True)
     """Whether both specs have the same states, properties and steps, apart from steps that change nothing."""
     broken_scopes: tuple[BrokenScope, ...] = field(default=(), kw_only=True)
-    """What a short search of the declared scopes has found. It does not affect the outcome."""
+    """Those of the ``scopes`` that a short search has added, and in which a property breaks or may do so."""
     most_calls: Mapping[str, MostCalls] = field(default_factory=dict, kw_only=True)
     """The figures for each action. It is empty in a refinement check, and if a limit was reached."""
     is_newly_accepted: bool = field(default=False, kw_only=True)
@@ -400,6 +387,13 @@ class Difference:
         return [(name, self.most_calls[name]) for name in sorted(changed, key=rank)]
 
     @property
+    def lost_actions(self) -> tuple[str, ...]:
+        """The actions that must fire, and do so only in the old spec. With the option ``only``, none counts."""
+        if self.new.selected or self.refines is not None or not self.new.coverage.complete:
+            return ()
+        return tuple(name for name in self.new.never_fired if name in self.old.coverage.fired)
+
+    @property
     def became_vacuous(self) -> tuple[str, ...]:
         """The properties that are no longer exercised, and the goals that are no longer reached."""
         return self._names(Change.VACUOUS)
@@ -451,15 +445,15 @@ class Difference:
     def outcome(self) -> Outcome:
         """VIOLATED for a new violation or a failed refinement.
 
-        VACUOUS if a property no longer checks anything, or a part of the change never runs.
+        VACUOUS if a property no longer checks anything, a part of the change never runs, or an action is lost.
         """
         found = {change.counts_as for change in self.properties} | {self.refines}
         found |= {each.outcome for each in self.comparisons} & {Outcome.UNKNOWN}
-        if self.never_run:
+        if self.never_run or self.lost_actions:
             found.add(Outcome.VACUOUS)
         if self.new.never_entered is None:
             found.add(Outcome.UNKNOWN)
-        return next((each for each in _WORST_FIRST if each in found), Outcome.HOLDS)
+        return earned(next((outcome for outcome in _WORST_FIRST if outcome in found), Outcome.HOLDS), self.warnings)
 
     def part_with_calls(self, action: str) -> Difference:
         """Return the first of the ``scopes`` that has the ``most_calls`` of ``action``."""

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
-from model.difference.comparing import never_run, no_longer_firing
+from model.difference.comparing import never_run, warnings_of_both
 from model.difference.facts import Fact, Kind, facts_of
 from model.difference.result import NO_EFFECT, Difference, Inclusion, MostCalls, PropertyChange, Trend
 from model.results.covered import in_sets
@@ -204,10 +204,9 @@ def _shortest(inclusions: Sequence[Inclusion]) -> Inclusion:
 
 
 def _warnings(parts: Sequence[Difference], old: Verdict, new: Verdict, *, has_no_effect: bool) -> tuple[str, ...]:
-    """Only the merged verdicts say which actions and when blocks no set runs."""
+    """Only the merged verdicts say which when blocks no set enters."""
     of_one_set = {text for part in parts for text in part.old.warnings + part.new.warnings}
-    of_one_set |= {text for part in parts for text in no_longer_firing(part.old, part.new)}
     if not has_no_effect:
         of_one_set.add(NO_EFFECT)
     others = (text for part in parts for text in part.warnings if text not in of_one_set)
-    return tuple(dict.fromkeys((*old.warnings, *new.warnings, *others, *no_longer_firing(old, new))))
+    return tuple(dict.fromkeys((*warnings_of_both(old, new), *others)))

@@ -26,6 +26,7 @@ from model.explore.search.spill import Spill
 from model.explore.traces.recover import Recovery
 from model.explore.traces.simplest import MAX_BEFORE_GOAL, MAX_STATES
 from model.language import Machine, Property, PropertyKind
+from model.language.machine.out_of_date import Note
 from model.language.printing.helpers import premise_text
 from model.language.terms.expressions import Expr
 from model.language.terms.properties import DOES_NOT_APPLY
@@ -167,7 +168,8 @@ class Exploration:
             saving.at_end(self.search, interrupted=True)
         own = (*machine.warnings, *machine.notes)
         properties = tuple(doubted(each, own) for each in properties)
-        warnings = (*notes, *own, *native.problems, *(saving.warnings if saving is not None else ()))
+        about_the_run = (*native.problems, *(saving.warnings if saving is not None else ()))
+        warnings = (*notes, *own, *map(Note, about_the_run))
         self.verdict = self._verdict(properties, compiled - started, time.perf_counter() - compiled, warnings)
 
     # ---- the states, for tests and analyses

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from model.language.machine.out_of_date import Note
 from model.results.json_types import BlockedJson, CoverageJson, ValuesJson
 from model.results.trace import Trace
 
@@ -96,18 +97,18 @@ class Unseen:
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """The findings that are probably mistakes in the spec."""
-        found = [each.text for each in self.idle]
+        """The findings that are probably mistakes in the spec. A state with only idle steps may hide a deadlock."""
+        found: list[str] = [Note(idle.text) for idle in self.idle]
         if self.stuck is not None:
             states = "1 state" if self.stuck.states == 1 else f"{self.stuck.states:,} states"
             steps = len(self.stuck.trace)
             found.append(
                 f"in {states} every enabled step changes nothing (the nearest after {steps} "
                 f"step{'' if steps == 1 else 's'}): deadlock_free cannot see that nothing happens there; say with "
-                "require() when an action may fire"
+                "require() when an action may fire, and with m.terminal where a run may end"
             )
         if self.unfinished is not None:
-            found.append(f"{self.unfinished} before the coverage report was complete")
+            found.append(Note(f"{self.unfinished} before the coverage report was complete"))
         return tuple(found)
 
     @property

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.results.covered import Covered, in_sets
+from model.results.doubts import first_doubt
 from model.results.drawn import Draws, UndeclaredViolation
 from model.results.main_properties import why_unprovable
 from model.results.trace import in_steps
@@ -166,7 +167,8 @@ def _why_unknown(verdict: Verdict) -> str:
         return OUT_OF_DATE + verdict.what_to_run
     undecided = verdict.vacuity.budget if verdict.vacuity is not None else None
     doubts = (p.how.removeprefix(AS_WRITTEN) for p in verdict.properties if p.how.startswith(AS_WRITTEN))
-    return verdict.coverage.budget or undecided or next((f"a likely slip at{at}" for at in doubts), "see below")
+    slip = next((f"a likely slip at{at}" for at in doubts), None)
+    return verdict.coverage.budget or undecided or slip or first_doubt(verdict.warnings) or "see below"
 
 
 def _why_vacuous(verdict: Verdict) -> str:

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
 
 from model.language.terms.properties import NO_FAULT
+from model.results.doubts import earned
 from model.results.json_types import AnySizeJson, CertificateStatusJson, ClaimJson, OpenValueJson, ProofJson, SearchJson
 from model.results.node import Node
 from model.results.trace import NamedState
@@ -398,7 +399,8 @@ class Proof:
         found = {v.outcome for v in self.properties}
         if self.never_fired:
             found.add(Outcome.VACUOUS)
-        return next((o for o in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if o in found), Outcome.HOLDS)
+        worst = next((o for o in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if o in found), Outcome.HOLDS)
+        return earned(worst, self.warnings)
 
     @property
     def other_faults(self) -> list[str]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import enum
 import textwrap
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -10,9 +9,11 @@ from typing import TYPE_CHECKING, Any
 
 from gangproof.output.notebook import Displayed
 from gangproof.runtime.errors import UnknownKeyError
-from model.language.machine.out_of_date import Note, first_out_of_date
+from model.language.machine.out_of_date import first_out_of_date
 from model.language.terms.properties import DOES_NOT_APPLY
-from model.results.json_types import MainJson, OutcomeJson, PropertyJson, TraceJson, VerdictJson
+from model.results.doubts import earned, first_doubt
+from model.results.json_types import MainJson, PropertyJson, TraceJson, VerdictJson
+from model.results.outcome import Outcome as Outcome
 from model.results.trace import Trace
 
 if TYPE_CHECKING:
@@ -22,42 +23,6 @@ if TYPE_CHECKING:
     from model.results.covered import Covered
     from model.results.drawn import Draws
     from model.results.vacuity import Vacuity
-
-
-class Outcome(enum.StrEnum):
-    """The verdicts. Only HOLDS and PASSED are true, and each equals its word in either case, as ``"VIOLATED"``.
-
-    VACUOUS means a property that holds without being exercised, or a goal that is never reached. PASSED is the best
-    outcome of a test on generated inputs, which proves nothing.
-    """
-
-    HOLDS = "holds"
-    VIOLATED = "violated"
-    UNKNOWN = "unknown"
-    VACUOUS = "vacuous"
-    PASSED = "passed"
-
-    if TYPE_CHECKING:  # for the typed JSON of a spec's verdicts, which are never PASSED
-
-        @property
-        def value(self) -> OutcomeJson: ...
-
-    @property
-    def exit_status(self) -> int:
-        """The exit status of the command line."""
-        return {"holds": 0, "passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}[self.value]
-
-    def __bool__(self) -> bool:
-        return self.exit_status == 0
-
-    def __eq__(self, other: object) -> bool:
-        # The terminal prints the name and JSON has the value, so users compare with both.
-        return isinstance(other, str) and str(other) in (self._name_, self._value_)
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    __hash__ = str.__hash__
 
 
 AS_WRITTEN = "holds as written, but see"
@@ -175,7 +140,7 @@ def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
     """
     if (stale := first_out_of_date(slips)) is not None:
         return PropertyVerdict(verdict.name, verdict.kind, Outcome.UNKNOWN, f"{OUT_OF_DATE}{stale.advice}")
-    slip = next((slip for slip in slips if not isinstance(slip, Note)), None)
+    slip = first_doubt(slips)
     if slip is None or verdict.outcome is not Outcome.HOLDS:
         return verdict
     return replace(verdict, outcome=Outcome.UNKNOWN, how=f"{AS_WRITTEN} {slip.partition(': ')[0]}")
@@ -423,7 +388,7 @@ class Verdict:
             found.add(Outcome.VACUOUS)
         if self.strict and self.unseen is not None and self.unseen.unfinished is not None:
             found.add(Outcome.UNKNOWN)
-        return next((o for o in _WORST_FIRST if o in found), Outcome.HOLDS)
+        return earned(next((o for o in _WORST_FIRST if o in found), Outcome.HOLDS), self.warnings)
 
     @property
     def first_violation(self) -> PropertyVerdict | None:

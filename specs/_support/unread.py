@@ -1,19 +1,20 @@
-"""Warns of a parameter that is given to a spec function, which never reads it.
+"""Refuses a value for a parameter that the spec's function never reads.
 
-The answer names the value, but is not about it. The warning goes to stderr, because not every result has a place for
-one. It is no Python warning, which would fail the tests of a working spec under ``-W error``.
+    def proposal(quota=3, **sizes):
+        return vary("gang", **sizes)
+
+With ``quota=2``, an answer would name that value, and be about the quota of 3.
 """
 
 from __future__ import annotations
 
 import functools
 import inspect
-import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container
 from types import CodeType
 from typing import Final
 
-from gangproof.runtime.cells import CellRun, current_notebook
+from gangproof.runtime.errors import UserError
 from gangproof.runtime.owners import owner_of
 from model.language.python.bytecode import instructions
 from model.language.python.errors import definition
@@ -23,17 +24,20 @@ _READ_ANY_NAME: Final = frozenset({"locals", "vars", "eval", "exec", "f_locals"}
 _OWN_DECORATORS: Final = ("model.language.", "specs._support.")
 
 
-def warn_of_unread(function: Callable[..., object], values: Mapping[str, object]) -> None:
-    """Warn of each of ``values`` that ``function`` declares and never reads."""
+class UnreadParameter(UserError):
+    """It is no `SpecLoadError`, which a search takes to mean that the spec rejects one set."""
+
+
+def refuse_unread(function: Callable[..., object], names: Container[str]) -> None:
+    """Raise UnreadParameter if ``function`` declares one of these parameters, and never reads it."""
     written = inspect.unwrap(function, stop=_may_read_arguments)
-    if not values or not inspect.isfunction(written) or owner_of(written).is_shipped:
+    if not inspect.isfunction(written) or owner_of(written).is_shipped:
         return
     for name in _unread_parameters(written.__code__):
-        if name in values and name != EDITION:  # the loader reads that one
-            _print_once(
-                f"warning: {definition(written.__code__)}: {written.__name__} never reads its parameter {name}, so "
-                f"its value has no effect. Use it, or pass it on, as in vary(SPEC, {name}={name})",
-                _running_cell(),
+        if name in names and name != EDITION:  # the loader reads that one
+            raise UnreadParameter(
+                f"{definition(written.__code__)}: {written.__name__} never reads its parameter {name}, so its value "
+                f"would have no effect. Use it, remove it, or pass it on, as in vary(SPEC, {name}={name})"
             )
 
 
@@ -42,6 +46,7 @@ def _may_read_arguments(wrapper: Callable[..., object]) -> bool:
     return not getattr(wrapper, "__globals__", {}).get("__name__", "").startswith(_OWN_DECORATORS)
 
 
+@functools.cache  # a search builds the spec many times
 def _unread_parameters(code: CodeType) -> list[str]:
     if not _READ_ANY_NAME.isdisjoint(code.co_names):
         return []
@@ -51,14 +56,3 @@ def _unread_parameters(code: CodeType) -> list[str]:
             mentioned.add(instruction.argval)
     declared = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
     return [name for name in declared if name not in mentioned]
-
-
-def _running_cell() -> CellRun | None:
-    notebook = current_notebook()
-    return None if notebook is None else notebook.running
-
-
-@functools.cache
-def _print_once(text: str, cell_run: CellRun | None) -> None:
-    """A proof or a sweep builds the spec many times. A cell that runs again has lost its output, and warns again."""
-    sys.stderr.write(f"{text}\n")

@@ -79,10 +79,11 @@ def how_to_repeat(command: str) -> Section:
     return Section("To repeat it:", [Code(command)])
 
 
-def other_runs(verdict: Verdict) -> Iterator[Block]:
-    """Yield the counterexamples that the answer only names, for a page."""
+def other_runs(verdict: Verdict, shown: str | None) -> Iterator[Block]:
+    """Yield the counterexamples that the answer about ``shown`` only names, for a page."""
+    told = verdict[shown] if shown else verdict.leading_violation
     for result in traced_violations(verdict.properties):
-        if result == verdict.leading_violation or result.trace is None:
+        if result == told or result.trace is None:
             continue
         title = f"A run that violates {result.name}"
         part = verdict.scope_of(result)

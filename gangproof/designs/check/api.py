@@ -40,6 +40,7 @@ def check(
     resume: StrPath | None = None,
     spill: StrPath | None = None,
     html: StrPath | None = None,
+    html_for: str | None = None,
     manifests: StrPath | None = None,
     manifests_for: str | None = None,
     threads: int | None = None,
@@ -57,6 +58,7 @@ def check(
     ``only`` names the properties that count, as a list or separated by commas. The built-in checks always count.
     ``coverage`` also reports unused values and blocked actions. ``saving`` applies if no checkpoint is asked for, and
     ``warn`` receives failures to write one. ``html`` is a file for a page that steps through the counterexamples.
+    It leads with the run of the property ``html_for``.
     ``manifests`` is a new or empty directory for the manifests of one. ``manifests_for`` names its property.
     ``scopes`` also checks each scope that the spec declares, and merges the verdicts. ``time_limit`` is for all.
     ``draws`` checks those scopes, and then looks for a fault in up to that many drawn sets of sizes and values.
@@ -98,7 +100,7 @@ def check(
 
     search = search_for(spec, scopes=scopes, draws=draws, options=options)
     search.check_selection(exploration.names)
-    outputs = Outputs(html=path_of(html), manifests=path_of(manifests), manifests_for=manifests_for)
+    outputs = Outputs(html=path_of(html), html_for=html_for, manifests=path_of(manifests), manifests_for=manifests_for)
     outputs.check(search, exploration, checkpoint=path_of(checkpoint), resume=options.resume)
 
     verdict = search.run(exploration)

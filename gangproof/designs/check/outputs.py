@@ -27,6 +27,7 @@ class Outputs:
     """The options of `check` with these names."""
 
     html: Path | None
+    html_for: str | None
     manifests: Path | None
     manifests_for: str | None
 
@@ -34,6 +35,7 @@ class Outputs:
         """Raise UsageError if a file cannot be written, or would replace another of this run."""
         if exploration.names and self.manifests_for not in (None, *exploration.names, *BUILT_IN):
             raise UsageError(f"`only` leaves out {self.manifests_for}")
+        search.check_properties([self.html_for])
         check_outputs((self.html, OutputKind.PAGE), taken=(checkpoint, resume))
         if self.manifests is not None:
             search.check_properties([self.manifests_for])
@@ -46,7 +48,7 @@ class Outputs:
         if self.html is not None:
             from gangproof.designs.page import spec_page
 
-            blocks = [*with_notices(result), *other_runs(result)]
+            blocks = [*with_notices(result, shown=self.html_for), *other_runs(result, self.html_for)]
             machines = [built, *(part.machine for part in result.scopes)]
             write_text(self.html, spec_page(result.spec, blocks, machines), OutputKind.PAGE)
 

@@ -174,7 +174,8 @@ class Scopes(Search):
             stop=exploration.stop,
         )
         verdict = merged(list(parts))
-        verdict = replace(verdict, warnings=(*verdict.warnings, *warnings_of_omitted(self._declared)))
+        omitted = warnings_of_omitted(self._declared, are_required=self._are_required)
+        verdict = replace(verdict, warnings=(*verdict.warnings, *omitted))
         return _described(verdict, self.machine, exploration.names, self._instance.assumption)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final
 
@@ -18,6 +18,7 @@ from gangproof.runtime.arguments import StrPath, check_choice, fields_of
 from gangproof.runtime.progress import counting, shows_progress
 from model.conform import Conformance, Ending, Limits, Log
 from model.language import Machine
+from model.results.doubts import first_doubt
 from model.results.errors import FileError
 from specs._support import logs
 from specs._support.subjects import subject_of
@@ -91,4 +92,6 @@ def conform(
         followed = built = current_machine(spec, **parameters)
         found = follow(built, logs.read(built, file, format, _READERS))
     used = dict(built.parameters) if followed else {}
+    if found.ending is Ending.CONFORMS and first_doubt(built.warnings) is not None:
+        found = replace(found, ending=Ending.UNKNOWN, budget="the spec has a likely slip, and so may allow too much")
     return Conformed(**fields_of(found), spec=built.name, parameters=used, machine=built)

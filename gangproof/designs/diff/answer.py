@@ -120,9 +120,11 @@ def _placed(
 
 def notes(found: Difference) -> Iterator[Block]:
     """Yield the changes that a notebook's cells have made, and the warnings that are not in the headline."""
-    in_headline = [NO_EFFECT, *(scope.warning for scope in found.broken_scopes[:1])]
     yield changes_in_force(found.changes_in_force)
-    yield warning_lines(text for text in found.warnings if text not in in_headline)
+    yield warning_lines(text for text in found.warnings if text != NO_EFFECT)
+    if found.lost_actions:
+        names = ", ".join(found.lost_actions)
+        yield f"No run of the new spec has {names}. If that is meant, excuse it with m.excuse."
 
 
 def _side(side: str, name: str, verdict: Verdict) -> str:
@@ -133,7 +135,7 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
 
 def _below_headline(found: Diffed, in_python: bool) -> Iterator[Block]:
     if found.broken_scopes:
-        yield Code(f"To see it: {found.broken_scopes[0].command}")
+        yield Code(f"To repeat it: {found.broken_scopes[0].command}")
     yield extent(found, in_python=in_python)
     if found.drawn is not None:
         yield Code(f"To repeat it: {found.drawn.command}")

@@ -43,6 +43,7 @@ def diff(
     max_memory: int | str | None = None,
     time_limit: float | None = None,
     html: StrPath | None = None,
+    html_for: str | None = None,
     progress: Callable[[Progress], None] | None = None,
     stop: Callable[[], bool] | None = None,
     **parameters: object,
@@ -60,7 +61,8 @@ def diff(
 
     With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
     terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
-    those of the same name. ``html`` is a file for a page that steps through the runs.
+    those of the same name. ``html`` is a file for a page that steps through the runs. It leads with that of the
+    property ``html_for``.
     """
     check_limits(max_states=max_states, time_limit=time_limit)
     if new is None and (old_parameters or new_parameters):
@@ -96,15 +98,16 @@ def diff(
     found = replace(found, new=replace(found.new, about=subject_of(machines[1])))
     result = diffed(found, names_of(sides, machines))
     if html is not None:
-        write_text(Path(html), _page(result), OutputKind.PAGE)
+        check_properties(machines[1], [html_for], *(part.machines[1] for part in result.scopes))
+        write_text(Path(html), _page(result, html_for), OutputKind.PAGE)
     return result
 
 
-def _page(result: Diffed) -> str:
+def _page(result: Diffed, shown: str | None) -> str:
     """A page unfolds the runs of all properties, so that each gets a player."""
     from gangproof.designs.page import spec_page
 
     blocks: list[Block] = []
-    for block in with_notices(result):
+    for block in with_notices(result, shown=shown):
         blocks += block.blocks() if isinstance(block, Details) else [block]
     return spec_page(" → ".join(result.names), blocks, result.machines)

@@ -8,6 +8,7 @@ from typing import Final
 from model.difference.comparing import is_size
 from model.difference.result import DRAWN, NO_EFFECT, Change, Difference, Trend
 from model.results.covered import in_sets
+from model.results.doubts import first_doubt
 from model.results.drawn import Draws
 from model.results.verdict import OUT_OF_DATE, Outcome
 from model.results.wording import format_values, listed_briefly
@@ -28,16 +29,17 @@ def label(found: Difference) -> str:
 def reason(found: Difference) -> str:
     """The outcome's reason in one line, and what makes it mean less."""
     sentences = [with_assumption(finding(found, list(_gains(found))), found)]
-    if (drawn := found.drawn) is not None and drawn.outcome in (Outcome.VIOLATED, Outcome.UNKNOWN):
+    if (drawn := found.drawn) is not None and drawn.outcome is found.outcome is not Outcome.HOLDS:
         rejected = ", which only the old spec rejects" if drawn.is_newly_accepted else ""
         sentences[0] = f"{where(drawn)}{rejected}, {sentences[0]}"
+    if found.broken_scopes:
+        names = [scope.name for scope in found.broken_scopes]
+        sentences[0] = f"in the scope{'s' * (len(names) > 1)} {listed_briefly(names)}, {sentences[0]}"
     if found.draws and found.draws.undeclared:
         causes = listed_briefly([violation.cause for violation in found.draws.undeclared])
         sentences.append(f"Not counted: it is worse with values that the spec does not declare: {causes}")
     if found.has_no_effect:
         sentences.append("The change has no effect in the declared sets" if found.draws else NO_EFFECT)
-    if found.broken_scopes:
-        sentences.append(f"But {found.broken_scopes[0].summary}")
     return ". ".join(sentences)
 
 
@@ -51,12 +53,11 @@ def finding(found: Difference, gains: Sequence[str]) -> str:
     if found.outcome is Outcome.UNKNOWN and (advice := found.old.what_to_run or found.new.what_to_run):
         return OUT_OF_DATE + advice
     if found.outcome is not Outcome.HOLDS:
-        faults = [*_refinement(found), *_faults(found), *_new_failures(found)] or ["the runs were not all compared"]
+        faults = [*_refinement(found), *_faults(found), *_new_failures(found)]
+        faults = faults or [first_doubt(found.warnings) or "the runs were not all compared"]
         limit = [_budget(found)] if found.outcome is Outcome.UNKNOWN else []
         return "; ".join(filter(None, [*limit, *faults, *unhealed(found), *gains]))
     unbroken = "no selected property broke" if found.new.selected else "no property broke"
-    if found.broken_scopes and not found.has_no_effect:
-        unbroken += " at these sizes"
     left_out = [change.name for change in found.left_out if change.counts_as is Outcome.VIOLATED]
     redefined = [c.name for c in found.properties if c.is_redefined and not c.holds_only_as_restated]
     clauses = [*unhealed(found), *_refinement(found), unbroken, *_listed({"left out, and violated": left_out})]
@@ -87,6 +88,8 @@ def _faults(found: Difference) -> Iterator[str]:
         groups.setdefault(lead, []).append(change.name)
     if found.never_run and outcome is Outcome.VACUOUS:
         groups["never runs:"] = list(found.never_run)
+    if outcome is Outcome.VACUOUS and (lost := [name for name in found.lost_actions if name not in found.never_run]):
+        groups["no longer possible:"] = lost
     for lead, names in groups.items():
         yield f"{lead} {_few(sorted(names, key=found.is_secondary))}"
 

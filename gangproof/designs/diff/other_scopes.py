@@ -1,26 +1,26 @@
 """The short search of the declared scopes that `diff` makes if it is given no sizes.
 
-A limit that never binds at the default sizes can be dropped without breaking anything there. This search only warns,
-so it may skip a scope or cut it short. Its budgets are in the units of `SearchCost`, and do not depend on the clock.
+A limit that never binds at the default sizes can be dropped without breaking anything there. So each scope gets a short
+search for violations, which may skip it or cut it short. If only the new spec seems to have one, a plain diff of that
+scope decides, and counts as with ``--scopes``. The budgets are in the units of `SearchCost`, not of the clock.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Final
 
-from gangproof.designs.diff.repeating import diff_command
 from gangproof.designs.diff.sides import Side, declared_scopes, machines_of
 from gangproof.runtime.errors import UserError
 from model.difference import Difference
 from model.difference.restating import former, with_old_statements
-from model.difference.result import BrokenScope
 from model.explore import Exploration
 from model.language import Machine
 from model.language.terms.components import Scope
 from model.parameters.cost import SearchCost, cost_to_build
 from model.results.verdict import Outcome
+from specs._support.unread import UnreadParameter
 
 _BUDGET: Final = 6.0
 """Enough for all scopes of a bundled design."""
@@ -34,7 +34,10 @@ _STATES_PER_UNIT: Final = 200_000
 
 @dataclass
 class ScopeSearch:
-    """``found`` is the difference of the ``sides`` at their default sizes. The limits are the user's."""
+    """``found`` is the difference of the ``sides`` at their default sizes, in the properties that count.
+
+    The limits are the user's.
+    """
 
     sides: list[Side]
     found: Difference
@@ -43,25 +46,23 @@ class ScopeSearch:
     stop: Callable[[], bool]
     _work_left: float = _BUDGET
 
-    def result(self) -> Difference:
-        """Return ``found``, with a warning for each scope in which further properties break."""
-        found = self.found
-        ignored = {change.name for change in found.left_out}
-        broken = []
-        for scope in filter(self._can_set, declared_scopes(*found.machines)):
+    def suspects(self) -> list[Scope]:
+        """Return the scopes in which a property seems to break that does so in no earlier one."""
+        ignored = {change.name for change in self.found.left_out}
+        suspects = []
+        for scope in filter(self._can_set, declared_scopes(*self.found.machines)):
             if self._work_left <= 0 or self.stop():
                 break
             try:
-                names = sorted(self._broken_in(scope, ignored), key=found.is_secondary)
+                names = self._broken_in(scope, ignored)
+            except UnreadParameter:
+                raise
             except UserError:  # a variation need not work at every size
                 continue
             if names:
                 ignored.update(names)
-                command = diff_command([side.at(scope.parameters) for side in self.sides])
-                broken.append(BrokenScope(scope.name, tuple(names), command))
-        broken.sort(key=lambda scope: found.is_secondary(scope.properties[0]))
-        warnings = (*found.warnings, *(scope.warning for scope in broken))
-        return replace(found, broken_scopes=tuple(broken), warnings=warnings)
+                suspects.append(scope)
+        return suspects
 
     def _can_set(self, scope: Scope) -> bool:
         """The old spec may lack only a parameter that the change has added."""

@@ -4,19 +4,22 @@ from __future__ import annotations
 
 import abc
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, Final
 
+from gangproof.designs.diff.repeating import diff_command
 from gangproof.designs.diff.sides import Side, declared_scopes, machines_by_scope, machines_of, require_functions
 from gangproof.designs.selection import restricted_difference
 from gangproof.designs.specs import Condition
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UsageError
-from model.difference import Difference, difference
+from model.difference import Change, Difference, PropertyChange, difference
 from model.difference.comparing import is_size, why_to_end
 from model.difference.observing import RefinementMapping
+from model.difference.result import BrokenScope
 from model.difference.scopes import difference_in_scopes
+from model.difference.tally import summary_of
 from model.explore import Progress
 from model.language import Machine
 from model.language.terms.components import DEFAULT_SCOPE
@@ -24,6 +27,9 @@ from model.parameters.budget import Budget
 from model.results.drawn import Draws
 from model.results.verdict import Outcome
 from specs._support.assuming import assuming, is_excluded, nearest_included
+
+_MAX_STATES_IN_A_SUSPECT: Final = 2_000_000
+"""Nobody has asked for such a scope, so it must take seconds. With more states, its violation gives UNKNOWN."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -117,7 +123,8 @@ class _OneSet(DiffSearch):
 
     def run(self) -> Difference:
         options, started = self._options, time.perf_counter()
-        found = options.selected(difference(*self.machines, options.mapping, **options.limits))
+        at_defaults = difference(*self.machines, options.mapping, **options.limits)
+        found = options.selected(at_defaults)
         if self._has_sizes or found.refines is not None or found.outcome not in (Outcome.HOLDS, Outcome.VACUOUS):
             return found
         from gangproof.designs.diff.other_scopes import ScopeSearch  # loads the prover's package
@@ -125,7 +132,29 @@ class _OneSet(DiffSearch):
         def must_end() -> bool:
             return why_to_end(time.perf_counter() - started, options.time_limit, options.stop) is not None
 
-        return ScopeSearch(self._sides, found, options.max_states, options.max_memory, must_end).result()
+        suspects = ScopeSearch(self._sides, found, options.max_states, options.max_memory, must_end).suspects()
+        if not suspects:
+            return found
+        parts = [replace(at_defaults, scope=DEFAULT_SCOPE)]
+        limits = options.limits | {"max_states": options.max_states or _MAX_STATES_IN_A_SUSPECT}
+        for scope in suspects:
+            part = difference(*machines_of(self._sides, scope), time_spent=time.perf_counter() - started, **limits)
+            parts.append(replace(part, scope=scope))
+        found = options.selected(summary_of(parts))
+        return replace(found, broken_scopes=tuple(self._broken(found)))
+
+    def _broken(self, found: Difference) -> Iterator[BrokenScope]:
+        for part in found.scopes[1:]:
+            assert part.scope is not None
+            names = [change.name for change in part.counterexamples if not change.counts_as]
+            names += [change.name for change in part.properties if _may_have_broken(change)]
+            if names:
+                command = diff_command([side.at(part.point) for side in self._sides], self._options.names)
+                yield BrokenScope(name=part.scope.name, properties=tuple(names), command=command)
+
+
+def _may_have_broken(change: PropertyChange) -> bool:
+    return change.change is Change.UNDECIDED and change.outcome is Outcome.VIOLATED
 
 
 class _Scopes(DiffSearch):

@@ -23,6 +23,7 @@ from model.results.headline import reason_of
 from model.results.verdict import Outcome
 from specs._support.loading import SpecLoadError
 from specs._support.subjects import subject_of
+from specs._support.unread import UnreadParameter
 
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
 """By verdict, the worst first. Invalid means that the spec cannot be built with these parameters."""
@@ -186,13 +187,15 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
             max_memory=options.max_memory,
             time_limit=options.time_limit,
             threads=1,
+            coverage=True,  # as in `check`, it finds a deadlock behind steps that change nothing
         )
-    except (SpecError, SpecLoadError, UnknownPropertyError) as error:
+    except (SpecError, SpecLoadError, UnknownPropertyError, UnreadParameter) as error:
         return Point(parameters, "invalid", str(error))
     if options.only:
         verdict = restricted(machine, verdict, machine.with_parts(options.only))
     covered, properties = verdict.coverage, {p.name: p.outcome.value for p in verdict.properties}
     undecided = covered.budget or next((p.how for p in verdict.properties if p.outcome is Outcome.UNKNOWN), "")
+    undecided = undecided or reason_of(verdict)
     stamp = _stamp(machine, options) or Stamp("", "", present_release())
     return Point(
         parameters,

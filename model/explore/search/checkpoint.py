@@ -37,6 +37,7 @@ from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
 from model.language import Machine
+from model.language.machine.out_of_date import Note
 from model.language.storage import digest as digests
 from model.language.storage.carried import earlier_form, is_stamped, pack_machine, was_unpacked_from
 from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning, present_parameters
@@ -85,6 +86,7 @@ def write(path: Path, search: Search) -> int:
                 fcntl.flock(file, fcntl.LOCK_EX)
             size = _write(file, search)
             os.fsync(file.fileno())
+            _check_progress(path, search)  # another run may have written it meanwhile
             part.rename(target)
     except BaseException:
         with contextlib.suppress(OSError):
@@ -284,7 +286,7 @@ def machine_to_resume(path: Path, machine: Machine, words: Sequence[str] = ()) -
         raise CheckpointError(f"{path} has a machine that this version of gangproof cannot read") from None
     if earlier is not None:
         old, release = earlier
-        return old, (earlier_spec_warning(path, release, "check it without the checkpoint"),)
+        return old, (Note(earlier_spec_warning(path, release, "check it without the checkpoint")),)
     if not is_stamped(header.get("carried")) and _is_same_call(header, machine):
         raise NeedsMigration(path, "its states are not those of today's spec", words)
     return machine, ()

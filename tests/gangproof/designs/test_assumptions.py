@@ -257,6 +257,7 @@ class Order(enum.Enum):
 
 
 def toggle(assume: int = 1, order: Order = Order.FIFO, slots: int = 1) -> Machine:
+    del order  # only its value in the answer matters
     m = Machine("toggle")
     m.sort(Slot, slots)
     on = m.variable("on", Slot, bool, init=False)

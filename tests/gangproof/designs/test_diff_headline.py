@@ -62,9 +62,8 @@ def forms(found):
 def test_a_fault_in_a_scope_is_named_with_a_command_that_fails(words, capsys):
     status, found, _ = answer(capsys, "diff", *(word.format(__file__) for word in words.split()))
     (scope,) = found["broken_scopes"]
-    assert (status, scope["name"], scope["properties"]) == (0, "tight_quota", ["within_quota"])
+    assert (status, scope["name"], scope["properties"]) == (1, "tight_quota", ["within_quota"])
     assert "within_quota" in found["reason"]
-    assert scope["command"] in found["warnings"][-1]
     assert answer(capsys, *shlex.split(scope["command"])[1:])[0] == 1
 
 

@@ -715,6 +715,7 @@ def test_a_goal_that_some_sets_lose_is_in_the_headline():
 
 def test_a_remaining_violation_is_kept_beside_an_undecided_set():
     def spec(steps: int = 2, limit: int = 1, is_new: bool = False):
+        del is_new  # only its value in the answer matters
         m = counter(steps, limit)
         m.scope("long", "Many steps.", steps=9)
         return m

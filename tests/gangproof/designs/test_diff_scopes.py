@@ -52,7 +52,7 @@ def idle_change(**sizes):
 
 
 def test_a_fault_that_only_one_scope_has_is_found_there():
-    assert gangproof.diff(no_quota).outcome is Outcome.HOLDS
+    assert gangproof.diff(no_quota()).outcome is Outcome.HOLDS
     found = gangproof.diff(no_quota, scopes=True)
     alone = gangproof.diff(no_quota, slots=3, quota=1)
     assert (found.outcome, found.broke) == (Outcome.VIOLATED, ("within_limits",))

@@ -40,6 +40,7 @@ class Team(Sort):
 
 def pool(jobs: int = 2, size: int | tuple[int, ...] = 1, quota: int = 3, slack: int = 0, fast: bool = False) -> Machine:
     """With ``slack``, a job may exceed the quota."""
+    del fast  # only its value in the answer matters
     m = Machine("pool")
     m.sort(Job, jobs)
     need = m.constant("need", Job, size)
@@ -74,6 +75,7 @@ def with_property(build, condition):
 
     @functools.wraps(pool)
     def spec(jobs: int = 2, size: int | tuple[int, ...] = 1, quota: int = 3, slack: int = 0, fast: bool = False):
+        del fast  # only its value in the answer matters
         m = gangproof.vary(build, jobs=jobs, size=size, quota=quota, slack=slack)
         is_met = condition(jobs, size, quota)
 

@@ -28,6 +28,7 @@ class Order(enum.Enum):
 
 @checked_parameters
 def pool(capacity: int = 2, quota: int = 3, order: Order = Order.FIFO) -> Machine:
+    del order  # only its value in the answer matters
     m = Machine("pool")
     m.scope("tight_quota", "The quota is <b>tight</b>.", capacity=4, quota=3)
     used = m.scalar("used", range(6), init=0)
@@ -275,6 +276,7 @@ def two_jobs(jobs: int = 2, size: int | tuple[int, ...] = 1) -> Machine:
 )
 def test_an_inherited_scope_that_the_signature_excludes_is_left_out_with_a_warning(option, spec, checked, omitted, why):
     result = gangproof.check(spec, **option)
-    assert result.outcome is Outcome.HOLDS
+    is_promised = "scopes" in option and spec is one_size  # the other spec rejects that scope
+    assert result.outcome is (Outcome.UNKNOWN if is_promised else Outcome.HOLDS)
     assert [part.scope.name for part in result.scopes[1:]] == [checked]
     assert any(omitted in warning and why in warning for warning in result.warnings)

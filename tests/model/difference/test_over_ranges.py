@@ -30,10 +30,10 @@ OF_TREND = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse"}
 IN_TABLE = ["healed", "broke", "worse", "perhaps worse", "still violated", "unknown"]
 
 
-def declared(recipe, extra=None, variant=0):
+def declared(recipe, extra=None):
     """``extra`` adds what a plain diff hides or treats apart: a variable, a choice, or a step that changes nothing."""
 
-    def spec(size: tuple[int, ...] = (1, 1), limit: int = 2, variant: int = variant):
+    def spec(size: tuple[int, ...] = (1, 1), limit: int = 2):
         if extra is None:
             return spec_of(recipe)(size, limit)
         new = gangproof.vary(spec_of(recipe)(size, limit))
@@ -121,7 +121,8 @@ def compare_headline(found, plain, admitted):
     fired = set().union(*(one.new.coverage.fired for one in plain))
     never_run = {part for one in plain for part in one.never_run if part not in fired}
     assert {part for part in never_run if "when block" not in part} <= set(found.never_run) <= never_run
-    assert found.outcome is worst({*outcomes, Outcome.VACUOUS if found.never_run else Outcome.HOLDS})
+    lost = set() if found.new.selected else set().union(*(one.lost_actions for one in plain)) - fired
+    assert found.outcome is worst({*outcomes, Outcome.VACUOUS if found.never_run or lost else Outcome.HOLDS})
 
 
 def compare_costs(found, plain):
@@ -205,8 +206,7 @@ def test_what_the_diagrams_prove_no_worse_is_no_worse_in_a_plain_diff(examples):
     @given(recipes, recipes, st.sets(st.sampled_from(EDITED), min_size=1, max_size=2), st.sampled_from([None, "guard"]))
     def agree(recipe, other, edited, extra):
         changed = recipe | {key: other[key] for key in edited}
-        # With another value of a parameter, a plain diff checks each statement only in its own spec, like this chart.
-        old, new, budget = declared(recipe), declared(changed, extra, variant=1), Budget(Deadline(None))
+        old, new, budget = declared(recipe), declared(changed, extra), Budget(Deadline(None))
         programs = [open_box(spec, BOX, budget).programs for spec in (old, new)]
         assume(all(programs))
         chart = symbolic.chart_of(BOX, *programs, budget)
@@ -218,6 +218,8 @@ def test_what_the_diagrams_prove_no_worse_is_no_worse_in_a_plain_diff(examples):
                 proved[frozenset(names)] = BOX.point(numbers)
         for names, point in proved.items():
             found = gangproof.diff(old, new, **point)
+            # This chart has each statement only in its own spec, while a plain diff also checks the old one.
+            names = {name for name in names if not found[name].is_redefined}
             trends.update(found[name].trend for name in names)
             assert {found[name].trend for name in names} <= {Trend.SAME, Trend.BETTER}, (point, names)
 

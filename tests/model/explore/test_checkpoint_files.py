@@ -134,7 +134,7 @@ def test_a_full_disk_keeps_the_run_and_the_last_checkpoint(good: Path, monkeypat
     monkeypatch.setattr(checkpoint, "_write_all", full)
     run = Exploration(sized(), saving=Saving(good, every=0.05, warn=warned.append))
     assert run.verdict.coverage.complete
-    run = Exploration(sized(), stop=after(5), saving=Saving(good, warn=warned.append))
+    run = Exploration(sized(), threads=1, stop=after(7), saving=Saving(good, warn=warned.append))
     assert run.verdict.coverage.budget == INTERRUPTED
     assert run.verdict.warnings == (f"no checkpoint in {good}: No space left on device",)
     assert warned[-1] == run.verdict.warnings[0]
@@ -150,7 +150,7 @@ def test_two_runs_with_one_name(good: Path) -> None:
     def slow(file: object, search: search.Search) -> int:
         with pytest.MonkeyPatch.context() as inner:
             inner.setattr(checkpoint, "_write", real)
-            other = Exploration(sized(), stop=after(3), saving=Saving(good, warn=warned.append))
+            other = Exploration(sized(), threads=1, stop=after(7), saving=Saving(good, warn=warned.append))
         assert other.verdict.coverage.budget == INTERRUPTED
         assert good.read_bytes() != before
         resume(good)

@@ -1,10 +1,9 @@
-"""A parameter that is given and never read gets one warning."""
+"""A parameter that is given and never read is an error."""
 
 import pytest
 
 from gangproof.cli import run
 from specs._support.loading import load_spec
-from tests.helpers.notebooks.shell import IMPORTS, kernel
 
 SPECS = """
 import functools
@@ -12,6 +11,14 @@ import gangproof
 
 def forgets(quota=3, **sizes):
     return gangproof.vary("gang", **sizes)
+
+def has_another_default(quota=2, **sizes):
+    return gangproof.vary("gang", **sizes)
+
+def scoped(quota=3):
+    new = gangproof.vary("gang")
+    new.scope("tight", "A small quota.", quota=2)
+    return new
 
 def passes(quota=3, **sizes):
     return gangproof.vary("gang", quota=quota, **sizes)
@@ -36,25 +43,30 @@ def file(tmp_path):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("command", ["check", "show"])
-def test_a_command_warns_once_and_still_answers(file, capsys, command):
-    assert run([command, f"{file}:forgets", "quota=5"]) == 0
-    assert capsys.readouterr().err.count("forgets never reads its parameter quota") == 1
+@pytest.mark.parametrize(
+    "words",
+    [
+        "check {}:forgets quota=5",
+        "check {}:has_another_default quota=2",
+        "check {}:forgets quota=2..3",
+        "check {}:scoped --scopes",
+        "check {}:forgets --draws 5",
+        "show {}:forgets quota=5",
+        "prove {}:forgets --any",
+        "diff gang {}:scoped",
+        "diff gang {}:forgets quota=2",
+        "sweep {}:forgets quota=3..4 --workers 1",
+    ],
+)
+def test_no_command_answers_for_a_value_that_has_no_effect(file, capsys, words):
+    assert run(words.format(file).split()) == 2
+    assert "never reads its parameter quota" in " ".join("".join(capsys.readouterr()).split())
 
 
 @pytest.mark.parametrize(
-    "call", ["forgets", "passes quota=5", "nested quota=5", "by_locals quota=5", "decorated quota=5"]
+    "call", ["forgets", "forgets quota=3", "passes quota=5", "nested quota=5", "by_locals quota=5", "decorated quota=5"]
 )
-def test_a_parameter_that_is_read_or_not_given_gets_no_warning(file, capsys, call):
+def test_a_parameter_that_is_read_or_not_given_is_accepted(file, capsys, call):
     name, *assignments = call.split()
     load_spec(f"{file}:{name}", assignments)
     assert capsys.readouterr().err == ""
-
-
-@pytest.mark.parametrize("front_end", ["jupyter", "terminal"])
-def test_a_cell_warns_once_in_each_of_its_runs(capsys, front_end):
-    with kernel(front_end) as notebook:
-        notebook.run_all({"imports": IMPORTS, "specs": SPECS})
-        for _ in range(2):
-            notebook.run("check", "[gangproof.machine(forgets, quota=quota) for quota in (4, 5)]")
-            assert capsys.readouterr().err.count("forgets never reads its parameter quota") == 1
