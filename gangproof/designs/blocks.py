@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from gangproof.output.document import Block, Details, Lines, Section, Status, Table
+from gangproof.output.document import Block, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.output.text import counted
-from model.results.trace_blocks import TraceBlock
+from model.results.trace_blocks import run_of
 from model.results.verdict import BUILT_IN_CLAIMS, MainVerdict, Outcome, PropertyVerdict, with_subject
 from model.results.wording import assignment
 from specs._support.design_rules import description
@@ -43,9 +43,9 @@ def run_blocks(of: PropertyVerdict, *, verbose: bool = False) -> Iterator[Block]
     if of.trace is None:
         return
     verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"
-    yield TraceBlock(of.trace, title=f"A run that {verb} {of.name}")
+    yield run_of(of.trace, title=f"A run that {verb} {of.name}")
     if verbose and of.trace.story:
-        yield TraceBlock(of.trace, as_table=True)
+        yield run_of(of.trace, as_table=True)
     if of.note is not None:
         yield f"Note on this trace: {of.note}."
 
@@ -66,13 +66,19 @@ def all_properties(properties: Sequence[PropertyVerdict]) -> Details:
     return Details(counted(len(properties), "property", "properties"), lambda: [properties_table(properties)])
 
 
-def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None, option: str) -> str:
-    """Name the violated properties other than ``told``. ``option`` shows the trace of one."""
+def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None, option: str) -> Block:
+    """Name the violated properties other than ``told``. The command's ``option`` shows the trace of one."""
     others = [p.name for p in properties if p.outcome is Outcome.VIOLATED and (told is None or p.name != told.name)]
-    return f"Also violated: {', '.join(others)}; {option} shows the trace." if others else ""
+    if not others:
+        return ""
+    return Hint(
+        f"Also violated: {', '.join(others)}",
+        command=f"{option} shows the trace",
+        python='result["NAME"] shows the trace',
+    )
 
 
-def others_text(properties: Sequence[PropertyVerdict], *, in_python: bool) -> str:
+def others_text(properties: Sequence[PropertyVerdict]) -> Block:
     """Count the properties that are not violated."""
     counts = []
     for outcome in (Outcome.HOLDS, Outcome.UNKNOWN, Outcome.VACUOUS):
@@ -82,20 +88,20 @@ def others_text(properties: Sequence[PropertyVerdict], *, in_python: bool) -> st
         elif names:
             subject = " and ".join(names) if len(names) <= 2 else f"{len(names)}{'' if counts else ' properties'}"
             counts.append(f"{subject} {'is' if len(names) == 1 else 'are'} {outcome.value}")
-    return _with_pointer(", ".join(counts), in_python) if counts else ""
+    return _with_pointer(", ".join(counts)) if counts else ""
 
 
-def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict], *, in_python: bool) -> str:
+def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict]) -> Block:
     """Count the properties that hold and have no row among the ``main`` ones."""
     listed = {verdict.name for verdict in main}
     count = sum(result.outcome is Outcome.HOLDS and result.name not in listed for result in properties)
     other = "other " if listed else ""
     holding = counted(count, f"{other}property holds", f"{other}properties hold")
-    return _with_pointer(holding, in_python) if count else ""
+    return _with_pointer(holding) if count else ""
 
 
-def _with_pointer(counts: str, in_python: bool) -> str:
-    return f"{counts}." if in_python else f"{counts}; --verbose lists them all."
+def _with_pointer(counts: str) -> Hint:
+    return Hint(counts, command="--verbose lists them all")
 
 
 def warning_lines(warnings: Iterable[str]) -> Lines:
@@ -109,4 +115,4 @@ def changes_in_force(changes: Sequence[str]) -> Block:
         "Changes in force. If no cell shows one of them any more, run the cell that creates the machine again, "
         "and the cells below it."
     )
-    return Section(title, [Lines(changes)]) if changes else ""
+    return Only(Medium.TERMINAL | Medium.NOTEBOOK, [Section(title, [Lines(changes)])] if changes else [])

@@ -23,7 +23,7 @@ from model.explore import Progress, explore
 from model.language import Machine
 from model.results.json_types import EnablingJson, SpecJson, StepJson
 from model.results.trace import Trace
-from model.results.trace_blocks import TraceBlock
+from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics, State
 from specs._support.subjects import subject_of
@@ -104,7 +104,7 @@ class Explained(Answer):
         if (reached := self.reached) is not None:
             yield Headline(_headline(self.condition or "", reached))
             if reached.trace is not None:
-                yield TraceBlock(reached.trace, as_table=True)
+                yield run_of(reached.trace, as_table=True)
                 yield "" if reached.note is None else f"Note on this trace: {reached.note}."
         if self.enabling is not None:
             yield from guard_blocks(self.enabling, self.place)

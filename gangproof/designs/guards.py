@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.output.document import Block, Lines, Section
+from gangproof.output.document import Block, Facts, Lines, Section
 from model.explain.guards import Enabling
 from model.results.story import Reason
 from model.results.trace import show, summary
-from model.results.trace_blocks import Facts
 
 
 def guard_blocks(enabling: Enabling, place: str) -> Iterator[Block]:

@@ -30,7 +30,7 @@ from model.parameters.tuples import is_numeric
 from model.results.errors import FileError, QueryError
 from model.results.json_types import SpecJson, StepJson
 from model.results.trace import in_steps
-from model.results.trace_blocks import TraceBlock
+from model.results.trace_blocks import run_of
 from model.results.wording import format_values
 from model.semantics import Semantics
 from specs._support.subjects import subject_of
@@ -91,7 +91,7 @@ class Replay(Answer, Replayed):
                 yield Heading("valid prefix")
             if trace.violated:
                 yield f"This run violates {trace.violated}{f': {trace.claim}' if trace.claim else '.'}"
-            yield TraceBlock(trace, as_table=not trace.violated)
+            yield run_of(trace, as_table=not trace.violated)
         yield spec_line(self.spec, self.about)
 
 

@@ -10,7 +10,7 @@ from gangproof.designs.blocks import also_violated, claim_sentences, heading, ru
 from gangproof.designs.check.coverage import never_taken
 from gangproof.designs.check.exploring import explained
 from gangproof.designs.specs import Spec, machine, takes_parameters
-from gangproof.output.answer import IN_PYTHON, Answer, Json
+from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Lines, Status, Table
 from gangproof.output.text import counted
 from gangproof.runtime import progress as progress_bar
@@ -27,14 +27,13 @@ class Walked(Answer, Simulation):
     """The properties that the walks have violated, and how far they went."""
 
     json_format = Json("simulate", Simulation.to_json)
-    notebook_options = IN_PYTHON
 
     @property
     def exit_status(self) -> int:
         """That of the outcome."""
         return self.outcome.exit_status
 
-    def document(self, *, shown: str | None = None, in_python: bool = False) -> Iterator[Block]:
+    def document(self, *, shown: str | None = None) -> Iterator[Block]:
         """Yield the verdict, the trace of ``shown`` or of the violation, the properties, and the coverage."""
         yield Lines(
             [heading(self.spec, changed(self.parameters, self.defaults), self.about), Headline(_headline(self))]
@@ -45,7 +44,7 @@ class Walked(Answer, Simulation):
             yield from run_blocks(told)
             if told.trace is not None:
                 yield "The trace was shortened; there may be a shorter one."
-        yield also_violated(self.properties, told, 'result["NAME"]' if in_python else "--property NAME")
+        yield also_violated(self.properties, told, "--property NAME")
         rows = [(p.name, p.kind, Status(_verdict(p.kind, p.outcome)), p.how) for p in self.properties]
         yield Table(("property", "kind", "verdict", "because"), rows)
         yield Table(("action", "taken"), [(name, f"{count:,}") for name, count in self.seen.actions.items()])

@@ -7,7 +7,6 @@ yield Section("To repeat it:", [Code("gangproof check mine.py")])
 
 from __future__ import annotations
 
-import abc
 import enum
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
@@ -40,9 +39,13 @@ class Headline:
     """The paragraph that answers the question. It may begin with a verdict and a colon."""
 
     text: str
+    status: Status | None = None
+    """A verdict that stands before ``text`` without a colon."""
 
     def split(self) -> tuple[Status | None, str]:
         """Return the verdict, if there is one, and the text after it."""
+        if self.status is not None:
+            return self.status, self.text
         word, colon, rest = self.text.partition(": ")
         if colon and (word.lower() in _TONES or word.isupper()):
             return Status(word), rest
@@ -149,22 +152,85 @@ class Only:
     blocks: Sequence[Block]
 
 
-class Embedded(abc.ABC):
-    """A block with a shape of its own, such as the run of a spec. It escapes its text itself."""
+@dataclass(frozen=True, slots=True)
+class Widget:
+    """A chart or a player. Only the writer of HTML calls ``render``, which returns a fragment with its text escaped."""
 
-    __slots__ = ()
+    render: Callable[[], str]
 
-    @abc.abstractmethod
-    def text(self, width: int) -> str:
-        """Return the block for a terminal."""
 
-    @abc.abstractmethod
-    def markdown(self) -> str:
-        """Return the block as GitHub's Markdown."""
+@dataclass(frozen=True, slots=True)
+class Run:
+    """The blocks about one run of a spec. A page makes ``title`` their heading, and links to it."""
 
-    @abc.abstractmethod
-    def html(self) -> str:
-        """Return the block as an HTML fragment."""
+    title: str
+    blocks: Sequence[Block]
+
+
+@dataclass(frozen=True, slots=True)
+class Fact:
+    """A fact such as ``total() = 5 > 4``. It explains the nearest one above it that has a smaller ``depth``."""
+
+    depth: int
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Facts:
+    """Facts in a spec's own terms. In a finding, which says what is wrong, those of depth 0 are sentences."""
+
+    facts: Sequence[Fact]
+    is_finding: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Constants:
+    """What stays the same in a run. A terminal gives each row of ``tables`` one line, as in ``job1  size 3``."""
+
+    tables: Sequence[Table]
+    left_out: Sequence[str]
+    """Such as "and 3 more of Job"."""
+    values: str
+    """Such as "quota = 4, limit = 2"."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Step:
+    """One or several steps of a run. ``numbers`` is such as "3" or "1-5", and ``doc`` describes the action."""
+
+    numbers: str
+    action: str
+    changes: Sequence[str]
+    doc: str = ""
+    notes: Sequence[Fact] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Steps:
+    """The steps from the index ``loop_start`` on repeat for ever. If there are none, the last state stays."""
+
+    steps: Sequence[Step]
+    loop_start: int | None = None
+    is_complete: bool = False
+    """Whether it has the initial state and every change, but no reasons. A terminal then aligns it in columns."""
+
+    @property
+    def head(self) -> tuple[str, str, str]:
+        """The names of the columns, where it is a table."""
+        return "Step", "Action", "What changed" if self.is_complete else "What happens, and why"
+
+    @property
+    def loop_mark(self) -> str:
+        """The row that stands at ``loop_start`` in such a table."""
+        stays = self.loop_start == len(self.steps)
+        return "The run stays in this state for ever." if stays else "These steps repeat for ever:"
+
+
+@dataclass(frozen=True, slots=True)
+class Patch:
+    """For each declaration that differs, its title, and its lines after ``-`` or ``+``."""
+
+    declarations: Sequence[tuple[str, Sequence[str]]]
 
 
 Block: TypeAlias = (
@@ -179,7 +245,12 @@ Block: TypeAlias = (
     | Section
     | Details
     | Figure
-    | Embedded
+    | Widget
+    | Run
+    | Facts
+    | Constants
+    | Steps
+    | Patch
     | Hint
     | Only
 )
@@ -202,6 +273,8 @@ def _edited(block: Block, edit: Callable[[str], str]) -> Block:
             return replace(block, rows=cells)
         case Bullets(items):
             return Bullets([edit(item) for item in items])
+        case Facts(facts):
+            return replace(block, facts=[Fact(fact.depth, edit(fact.text)) for fact in facts])
         case Hint(statement):
             return replace(block, statement=edit(statement))
         case Figure(caption=caption):
@@ -216,7 +289,7 @@ def _edited(block: Block, edit: Callable[[str], str]) -> Block:
 def with_inner_blocks(block: Block, change: Callable[[Iterable[Block]], Iterable[Block]]) -> Block:
     """Return ``block`` with ``change`` applied to the blocks that it holds, if it holds any."""
     match block:
-        case Lines() | Section() | Only():
+        case Lines() | Section() | Only() | Run():
             return replace(block, blocks=list(change(block.blocks)))
         case Details(summary, folded):
             return Details(summary, lambda: change(folded()))

@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import functools
 import hashlib
+import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from html import escape
 from pathlib import Path
@@ -18,26 +19,41 @@ from gangproof.output.document import (
     Block,
     Bullets,
     Code,
+    Constants,
     Details,
-    Embedded,
+    Fact,
+    Facts,
     Figure,
     Heading,
     Headline,
     Labelled,
     Lines,
     Medium,
+    Patch,
+    Run,
     Section,
     Status,
+    Step,
+    Steps,
     Table,
+    Widget,
     with_inner_blocks,
 )
 from gangproof.output.media import suited
+from gangproof.output.text import NO_BREAK, counted
 from gangproof.runtime.version import __version__
 
 MAX_ROWS: Final = 20
 """Of a table that may be cut. A notebook counts the others, and a page folds them away."""
 _NARROWEST_PICTURE: Final = 900
 """In pixels. A wider picture shrinks to its window, but not below this, where its labels can still be read."""
+_MOST_OPEN_DECLARATIONS: Final = 8
+"""A longer patch would push the rest of the answer off the screen."""
+
+# A notebook that is not trusted loses its style sheets, so these styles are given in place.
+_LEFT: Final = "text-align:left;vertical-align:top"
+_FINDING: Final = "margin:.5em 0;padding:2px 10px;border-left:3px solid #b3261e"
+_BACKGROUNDS: Final = {"+": "background:#1b744626", "-": "background:#b3261e26"}
 
 
 def to_html(blocks: Iterable[Block]) -> str:
@@ -65,7 +81,7 @@ def to_page(title: str, blocks: Sequence[Block], *, script: str = "") -> str:
 </head>
 <body class="gp">
 <h1>{escape(title)}</h1>
-{_blocks(blocks)}
+{_with_sections(blocks)}
 <footer>Written by gangproof {__version__}.</footer>
 {f"<script>{script}</script>" if script else ""}
 </body>
@@ -82,6 +98,24 @@ def _with_all_rows(blocks: Iterable[Block]) -> Iterator[Block]:
             yield Details(f"and {len(later.rows):,} more", functools.partial(list, [later]))
         else:
             yield with_inner_blocks(block, _with_all_rows)
+
+
+def _with_sections(blocks: Sequence[Block]) -> str:
+    """Give each run a section under its title. If there are several, links to them come before the first."""
+    titles = [block.title for block in blocks if isinstance(block, Run)]
+    links = (f'<li><a href="#run-{number}">{escape(title)}</a></li>' for number, title in enumerate(titles, 1))
+    numbers = itertools.count(1)
+    parts = []
+    for block in blocks:
+        if not isinstance(block, Run):
+            parts.append(_block(block))
+            continue
+        number = next(numbers)
+        if number == 1 and len(titles) > 1:
+            parts.append(f"<ul>{''.join(links)}</ul>")
+        heading = f"<h2>{escape(block.title)}</h2>" if block.title else ""
+        parts.append(f'<section class="player" id="run-{number}">{heading}\n{_block(block)}</section>')
+    return "\n".join(filter(None, parts))
 
 
 def _verdict(blocks: Iterable[Block]) -> str:
@@ -125,7 +159,7 @@ def _block(block: Block) -> str:
             return _table(block) if block.rows else ""
         case Bullets(items):
             return f"<ul>{''.join(f'<li>{escape(item)}</li>' for item in items)}</ul>" if items else ""
-        case Lines(inner):
+        case Lines(inner) | Run(_, inner):
             return _blocks(inner)
         case Section(title, inner):
             return f'{_block(title)}<div style="margin-left:1.5em">{_blocks(inner)}</div>'
@@ -134,9 +168,76 @@ def _block(block: Block) -> str:
             return f"<details><summary>{escape(summary)}</summary>{body}</details>" if body else ""
         case Figure():
             return _figure(block)
-        case Embedded():
-            return block.html()
+        case Widget(render):
+            return render()
+        case Facts():
+            return _facts(block)
+        case Constants():
+            return _constants(block)
+        case Steps(steps=steps) if steps:
+            return _steps(block)
+        case Patch(declarations) if declarations:
+            return _patch(block)
     return ""
+
+
+def _facts(block: Facts) -> str:
+    if not (block.is_finding and block.facts):
+        return "".join(map(_fact, block.facts))
+    lines = []
+    for fact in block.facts:
+        if fact.depth:
+            lines.append(_fact(fact))
+        elif fact.text.endswith(":"):
+            lines.append(f"<div><b>{escape(fact.text)}</b></div>")
+        else:
+            lines.append(f"<div>{escape(fact.text)}</div>")
+    return f'<div class="evidence" style="{_FINDING}">{"".join(lines)}</div>'
+
+
+def _fact(fact: Fact) -> str:
+    return _code_line("  " * fact.depth + fact.text)
+
+
+def _code_line(line: str, style: str = "") -> str:
+    """Return a line with a hanging indent. No-break spaces keep its own indent where a viewer strips styles."""
+    text = line.lstrip(" ")
+    indent = len(line) - len(text)
+    hanging = f"font-family:monospace;padding-left:{indent + 4}ch;text-indent:-{indent + 4}ch"
+    return f'<div style="{hanging};{style}">{NO_BREAK * indent}{escape(text)}</div>'
+
+
+def _constants(block: Constants) -> str:
+    style = "display:inline-block;max-width:100%;margin-right:1.5em;vertical-align:top"
+    tables = "".join(f'<div style="{style}">{_table(table)}</div>' for table in block.tables)
+    return tables + _blocks([*block.left_out, f"With {block.values}." if block.values else ""])
+
+
+def _steps(block: Steps) -> str:
+    rows = list(map(_step_cells, block.steps))
+    if block.loop_start is not None:
+        rows.insert(block.loop_start, f'<td></td><td colspan="2" style="{_LEFT}"><b>{block.loop_mark}</b></td>')
+    head = "".join(f'<th style="{_LEFT}">{name}</th>' for name in block.head)
+    body = "".join(f"<tr>{row}</tr>\n" for row in rows)
+    return _scrolling(f"<table><thead><tr>{head}</tr></thead><tbody>\n{body}</tbody></table>")
+
+
+def _step_cells(step: Step) -> str:
+    lines = list(map(_code_line, step.changes))
+    if step.doc:
+        lines.append(f"<div><i>{escape(step.doc)}</i></div>")
+    lines += map(_fact, step.notes)
+    numbers = f'<td style="{_LEFT};white-space:nowrap">{escape(step.numbers)}</td>'
+    return f'{numbers}<td style="{_LEFT}">{escape(step.action)}</td><td style="{_LEFT}">{"".join(lines)}</td>'
+
+
+def _patch(patch: Patch) -> str:
+    parts = []
+    for title, lines in patch.declarations:
+        coloured = "".join(_code_line(line, _BACKGROUNDS.get(line[:1], "")) for line in lines)
+        parts.append(f'<div style="margin:.6em 0">{_code_line(title, "font-weight:bold")}{coloured}</div>')
+    opening = "<details open>" if len(parts) <= _MOST_OPEN_DECLARATIONS else "<details>"
+    return f"{opening}<summary>{counted(len(parts), 'part')} changed</summary>{''.join(parts)}</details>"
 
 
 def _table(table: Table) -> str:

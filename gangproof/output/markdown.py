@@ -11,17 +11,24 @@ from gangproof.output.document import (
     Block,
     Bullets,
     Code,
-    Embedded,
+    Constants,
+    Fact,
+    Facts,
     Heading,
     Headline,
     Labelled,
     Lines,
     Medium,
+    Patch,
+    Run,
     Section,
+    Step,
+    Steps,
     Table,
 )
 from gangproof.output.media import suited
-from gangproof.output.text import MAX_ROWS
+from gangproof.output.patches import patch_text
+from gangproof.output.text import MAX_ROWS, WIDTH
 from gangproof.runtime.streams import printable
 
 _MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
@@ -35,6 +42,8 @@ _CODE: Final = re.compile(
     r"((?:\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\)|\.\w+)?|\b\w+\([^()]*\)|(?<![\w-])--\w[\w-]*)+)"
 )
 """An assignment, a name with an underscore, a call, or an option. Two code spans may not touch."""
+_LONGEST_FORMULA: Final = 120
+"""In characters. That is a line of a comment."""
 
 
 def to_markdown(blocks: Iterable[Block]) -> str:
@@ -62,13 +71,55 @@ def _block(block: Block) -> str:
             return markdown_table([escaped(name) for name in head] or [""] * len(rows[0]), cells)
         case Bullets(items):
             return "\n".join(f"- {prose(item)}" for item in items)
-        case Lines(inner):
+        case Lines(inner) | Run(_, inner):
             return to_markdown(inner)
         case Section(title, inner):
             return to_markdown([title, *inner])
-        case Embedded():
-            return block.markdown()
+        case Facts():
+            return _facts(block)
+        case Constants(tables=tables, left_out=left_out, values=values):
+            parts = to_markdown([*tables, *left_out]), f"With {code(values)}." if values else ""
+            return "\n\n".join(filter(None, parts))
+        case Steps(steps=steps) if steps:
+            return _steps(block)
+        case Patch(declarations) if declarations:
+            return fenced(patch_text(block, width=WIDTH, most_rows=2, note="shortened"), language="diff")
     return ""
+
+
+def _facts(block: Facts) -> str:
+    """Return a nested list. In a finding, it stands below a sentence."""
+    parts: list[str] = []
+    top = 1 if block.is_finding else min((fact.depth for fact in block.facts), default=0)
+    for fact in block.facts:
+        if fact.depth < top:
+            parts.append(f"\n{escaped(fact.text)}")
+        else:
+            parts.append(f"{'  ' * (fact.depth - top)}- {code(_shortened(fact))}")
+    return "\n".join(parts).lstrip("\n")
+
+
+def _shortened(fact: Fact) -> str:
+    """Leave out the middle of a long formula. Its values and its comparison are at the end."""
+    if len(fact.text) <= _LONGEST_FORMULA:
+        return fact.text
+    half = _LONGEST_FORMULA // 2
+    return f"{fact.text[:half].rsplit(' ', 1)[0]} ... {fact.text[-half:].split(' ', 1)[-1]}"
+
+
+def _steps(block: Steps) -> str:
+    rows = [_step_cells(step) for step in block.steps]
+    if block.loop_start is not None:
+        rows.insert(block.loop_start, ["", "", f"**{block.loop_mark}**"])
+    return markdown_table(block.head, rows)
+
+
+def _step_cells(step: Step) -> list[str]:
+    lines = [code(change) for change in step.changes]
+    if step.doc:
+        lines.append(f"*{escaped(step.doc)}*")
+    lines += ["&emsp;" * note.depth + code(_shortened(note)) for note in step.notes]
+    return [step.numbers, code(step.action), "<br>".join(lines)]
 
 
 def prose(text: str) -> str:
@@ -98,10 +149,10 @@ def code(text: str) -> str:
     return f"{fence} {text} {fence}" if "`" in text else f"`{text}`"
 
 
-def fenced(text: str) -> str:
+def fenced(text: str, language: str = "") -> str:
     """Return ``text`` as a block of code."""
     fence = _fence(text, 3)
-    return f"{fence}\n{text}\n{fence}"
+    return f"{fence}{language}\n{text}\n{fence}"
 
 
 def _fence(text: str, shortest: int) -> str:

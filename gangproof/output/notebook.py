@@ -1,17 +1,21 @@
-"""Lets a notebook display a result, without the result depending on its renderer."""
+"""Lets a notebook display something that is no command's answer, such as a machine or a run."""
 
 from __future__ import annotations
 
-import pkgutil
-from typing import ClassVar
+from collections.abc import Iterable
+
+from gangproof.output.document import Block
 
 
 class Displayed:
-    """A mixin for Jupyter. ``_renderer`` is an entry point, which is loaded only when a notebook asks for HTML."""
+    """A mixin for Jupyter, which shows the blocks of ``_document``."""
 
     __slots__ = ()
-    _renderer: ClassVar[str] = "model.results.display:html"
+
+    def _document(self) -> Iterable[Block]:
+        raise NotImplementedError
 
     def _repr_html_(self) -> str:
-        html: str = pkgutil.resolve_name(self._renderer)(self)
-        return html
+        from gangproof.output.html import to_html  # a terminal needs none
+
+        return to_html(self._document())

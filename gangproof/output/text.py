@@ -11,16 +11,22 @@ from gangproof.output.document import (
     Block,
     Bullets,
     Code,
-    Embedded,
+    Constants,
+    Facts,
     Heading,
     Headline,
     Labelled,
     Lines,
     Medium,
+    Patch,
+    Run,
     Section,
+    Steps,
     Table,
 )
 from gangproof.output.media import suited
+from gangproof.output.patches import patch_text
+from gangproof.output.text_runs import constants_text, facts_text, steps_text
 from gangproof.runtime.streams import printable
 
 if TYPE_CHECKING:
@@ -47,8 +53,8 @@ def _block(block: Block, width: int, indent: str) -> str:
     match block:
         case str():
             return paragraph(block, width, indent)
-        case Headline(text):
-            return paragraph(text, width, _INDENT)
+        case Headline(text, status):
+            return paragraph(text if status is None else f"{status} {text}", width, _INDENT)
         case Heading(text):
             return paragraph(f"{text}:", width, indent)
         case Labelled(label, text):
@@ -68,8 +74,16 @@ def _block(block: Block, width: int, indent: str) -> str:
             margin = " " * number.end() if (number := re.match(r"\d+\. ", title)) else _INDENT
             body = _lines(inner, width - len(margin), indent="")
             return "\n".join(filter(None, (paragraph(title, width, margin), textwrap.indent(body, margin))))
-        case Embedded():
-            return block.text(width)
+        case Run(_, inner):
+            return "\n\n".join(filter(None, (_block(part, width, indent="") for part in inner)))
+        case Facts():
+            return facts_text(block, width)
+        case Constants():
+            return constants_text(block, width)
+        case Steps():
+            return steps_text(block, width)
+        case Patch():
+            return patch_text(block, width=width, most_rows=4, note="shortened; --json has all lines")
     return ""
 
 

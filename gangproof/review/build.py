@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import pkgutil
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -18,7 +19,6 @@ from gangproof.analysis.start_status import doubts_of
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import time_left, time_share
-from gangproof.output.notebook import Displayed
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
 from gangproof.review.fixes.results import Fixes
@@ -63,7 +63,7 @@ class Waiting:
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Review(Displayed):
+class Review:
     """The content of the page. ``cautions`` concern the review as a whole."""
 
     subject: Subject
@@ -103,7 +103,9 @@ class Review(Displayed):
     def __repr__(self) -> str:
         return f"<Review of {self.subject.title}>"
 
-    _renderer = "gangproof.review.result:review_html"
+    def _repr_html_(self) -> str:
+        html: str = pkgutil.resolve_name("gangproof.review.result:review_html")(self)  # which imports this module
+        return html
 
 
 def review(

@@ -5,17 +5,18 @@ from __future__ import annotations
 import enum
 import functools
 import importlib.util
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from gangproof.output.document import Block, Details, Fact, Facts, Labelled, Lines, Medium, Only
 from gangproof.output.notebook import Displayed
+from gangproof.output.text import to_text
 from gangproof.runtime.errors import UnmetExpectationError
 from model.explain.blocked import false_guards
 from model.explain.calls import instances_of, read_call
 from model.explain.evidence import with_evidence
 from model.explain.guards import Conjunct, explain_guards
-from model.explain.listing import wrapped
 from model.explain.naming import Naming
 from model.explain.query import read_condition, read_query
 from model.explain.reasons import Reasoner, reasons
@@ -25,6 +26,7 @@ from model.language.printing.helpers import HelperWording
 from model.language.terms.partial import definedness
 from model.results.errors import QueryError
 from model.results.trace import NamedState, Step, Trace, Value, named_state, show
+from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Fault, Instance, Semantics, State
 
@@ -37,8 +39,6 @@ _MAX_LISTED = 12
 @dataclass(frozen=True, slots=True, repr=False)
 class WhyNot(Displayed):
     """The guards that keep ``call`` from firing. ``failing`` is empty if it is enabled."""
-
-    _renderer = "model.explain.views:html"
 
     call: str
     failing: tuple[Conjunct, ...]
@@ -65,8 +65,11 @@ class WhyNot(Displayed):
         return tuple((line.depth, line.text) for line in lines)
 
     def __repr__(self) -> str:
-        lines = [line for depth, text in self.summary for line in wrapped("  " * (depth + 1) + text)]
-        return "\n".join([f"{self.headline}{' by' if lines else '.'}", *lines])
+        return to_text(self._document())
+
+    def _document(self) -> list[Block]:
+        facts = [Fact(depth + 1, text) for depth, text in self.summary]
+        return [Lines([f"{self.headline} by" if facts else f"{self.headline}.", Facts(facts)])]
 
 
 class _Interpreter(Semantics):
@@ -90,8 +93,6 @@ class Run(Displayed):
 
     An action is given as ``"allocate", "app1", "node1"`` or as ``"allocate(app1, node1)"``.
     """
-
-    _renderer = "model.explain.views:html"
 
     def __init__(self, interpreter: _Interpreter, states: tuple[State, ...], steps: tuple[Step, ...] = ()) -> None:
         self._interpreter, self._states, self._steps = interpreter, states, steps
@@ -265,11 +266,17 @@ class Run(Displayed):
         return True
 
     def __repr__(self) -> str:
-        enabled = self.enabled()
-        more = f" and {len(enabled) - _MAX_LISTED} more" if len(enabled) > _MAX_LISTED else ""
-        violated = wrapped(f"Violated: {', '.join(self.violated)}") if self.violated else []
-        listed = wrapped(f"Enabled: {', '.join(enabled[:_MAX_LISTED]) or 'nothing'}{more}")
-        return "\n".join([self.counterexample.explained(), "", *violated, *listed])
+        return to_text(self._document())
+
+    def _document(self) -> Iterator[Block]:
+        trace, enabled = self.counterexample, self.enabled()
+        yield Only(Medium.NOTEBOOK, [trace.violation_sentence])
+        yield run_of(trace)
+        first, later = enabled[:_MAX_LISTED], enabled[_MAX_LISTED:]
+        listed = (", ".join(first) or "nothing") + (f" and {len(later)} more" if later else "")
+        violated = Labelled("Violated", ", ".join(self.violated)) if self.violated else ""
+        yield Lines([violated, Labelled("Enabled", listed)])
+        yield Details("The other enabled steps", lambda: [", ".join(later)])
 
     def _instances(self, action: str, arguments: tuple[object, ...]) -> list[Instance]:
         machine, interpreter = self.machine, self._interpreter

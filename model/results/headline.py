@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from gangproof.output.document import Block, Hint
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.results.covered import Covered, in_sets
@@ -185,47 +186,51 @@ def _why_vacuous(verdict: Verdict) -> str:
     return "; ".join(words)
 
 
-def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
+def remarks(verdict: Verdict) -> Iterator[Block]:
     """Yield what the verdict does not cover, and what to run next."""
-    only = "The option only" if in_python else "--only"
     if own := ",".join(verdict.own_properties_hold):
-        advice = f'pass only="{own}"' if in_python else f"add --only {own}"
-        yield f"Your own properties hold. What is vacuous is inherited. To check only those, {advice}"
+        yield Hint(
+            "Your own properties hold. What is vacuous is inherited",
+            command=f"--only {own} checks only yours",
+            python=f'only="{own}" checks only yours',
+        )
     if count := len(verdict.left_out):
         violated = [result.name for result in verdict.left_out if result.outcome is Outcome.VIOLATED]
         among = f" Violated among them: {', '.join(violated)}." if violated else ""
-        yield f"{only} leaves out {count} {'property' if count == 1 else 'properties'}.{among}"
+        yield f"The selection leaves out {count} {'property' if count == 1 else 'properties'}.{among}"
     if verdict.see_also:
         yield verdict.see_also
     if verdict.draws is not None:
-        yield from _remarks_on_draws(verdict, verdict.draws, in_python)
+        yield from _remarks_on_draws(verdict, verdict.draws)
     if verdict.ranges is not None:
         yield from _remarks_on_goals(verdict)
-        yield from _remarks_on_stuck_sets(verdict, in_python)
+        yield from _remarks_on_stuck_sets(verdict)
         yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
         if verdict.assumption and verdict.outcome is Outcome.HOLDS:
-            yield advice_on_rule(verdict.scopes[0].machine, in_python)
+            yield advice_on_rule(verdict.scopes[0].machine)
     elif verdict.outcome is Outcome.HOLDS:
-        yield from _remarks_on_sizes(verdict, in_python)
+        yield from _remarks_on_sizes(verdict)
 
 
-def advice_on_rule(machine: Machine, in_python: bool) -> str:
+def advice_on_rule(machine: Machine) -> Hint:
     """How to test an assumption beyond the ranges."""
+    caution = "A rule that is right for small values may be unsafe beyond them"
     if why_unprovable(machine):
-        further = "draws=100" if in_python else "--draws 100"
-    else:
-        further = "prove with any_values=True" if in_python else "`prove --any`"
-    return f"A rule that is right for small values may be unsafe beyond them. Test it with {further} too."
+        return Hint(caution, command="test it with --draws 100 too", python="test it with draws=100 too")
+    return Hint(caution, command="test it with `prove --any` too", python="test it with prove and any_values=True too")
 
 
-def _remarks_on_stuck_sets(verdict: Verdict, in_python: bool) -> Iterator[str]:
+def advice_on_draws(covered: str) -> Hint:
+    """Say what is ``covered``, and how to try other sizes."""
+    return Hint(covered, command="--draws 100 also tries others", python="draws=100 also tries others")
+
+
+def _remarks_on_stuck_sets(verdict: Verdict) -> Iterator[Block]:
     told = verdict.leading_violation
     if told is not None and told.missing_actions:
-        option = 'assume="CONDITION"' if in_python else "--assume CONDITION"
-        yield (
-            f"In the set that breaks {told.name}, {listed_briefly(told.missing_actions)} can never happen. "
-            f"If a gang cannot fit there, leave out such sets with {option}, a rule for the parameters."
-        )
+        yield f"In the set that breaks {told.name}, {listed_briefly(told.missing_actions)} can never happen."
+        advice = "If a gang cannot fit there, leave out such sets with {}, a rule for the parameters"
+        yield Hint(command=advice.format("--assume CONDITION"), python=advice.format('assume="CONDITION"'))
 
 
 def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:
@@ -235,7 +240,7 @@ def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:
         yield f"{listed_briefly(goals)} can happen in some sets, but maybe not in all."
 
 
-def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterator[str]:
+def _remarks_on_draws(verdict: Verdict, draws: Draws) -> Iterator[Block]:
     if draws.remark:
         yield draws.remark
     if draws.undeclared:
@@ -248,8 +253,12 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterat
     elif draws.small_values is None and draws.small_ranges and _sampled(verdict, draws) >= _FEW_SETS:
         yield f"{_advice_on_ranges(draws)}."
     if draws.ran_out_of == "work":
-        more = f"{'draws=' if in_python else '--draws '}{_MORE_DRAWS * draws.asked}"
-        yield f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} sets were drawn. {more} allows more."
+        more = _MORE_DRAWS * draws.asked
+        yield Hint(
+            f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} sets were drawn",
+            command=f"--draws {more} allows more",
+            python=f"draws={more} allows more",
+        )
     elif draws.ran_out_of == "sets":
         why = "the spec and the assumption allow" if verdict.assumption else "the spec accepts"
         yield f"Only {draws.explored:,} of {draws.asked:,} sets were drawn, because no others were found that {why}."
@@ -264,12 +273,13 @@ def draws_statistics(draws: Draws) -> str:
     return text
 
 
-def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
+def _remarks_on_sizes(verdict: Verdict) -> Iterator[Block]:
     if verdict.draws is not None:
         if kept := [assignment(name, value) for name, value in verdict.draws.not_drawn.items()]:
             yield f"Not drawn: {' '.join(kept)}."
         if not any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
-            yield f"For a proof at every size, use {'prove with any_values=True' if in_python else '`prove --any`'}."
+            advice = "For a proof at every size, use"
+            yield Hint(command=f"{advice} `prove --any`", python=f"{advice} prove with any_values=True")
     elif any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.unchecked_scopes:
         covered = in_sets(len(verdict.scopes), "declared") if verdict.scopes else "one set"
-        yield f"This covers {covered} of sizes; {'draws=100' if in_python else '--draws 100'} also tries others."
+        yield advice_on_draws(f"This covers {covered} of sizes")

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import itertools
 import pkgutil
-import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, TypeAlias
 
+from gangproof.output import document
+from gangproof.output.document import Block, Fact, Facts, Steps
 from gangproof.output.notebook import Displayed
+from gangproof.output.text import WIDTH, to_text
+from gangproof.output.text_runs import steps_text
 from model.results.json_types import AssumptionsJson, EvidenceJson, StepJson
 from model.results.story import Reason, Story
 
@@ -46,10 +49,6 @@ def named_state(machine: Machine, raw: Sequence[int]) -> NamedState:
     return named
 
 
-_START = "initial state"
-_LOOP = "      --- the loop:"
-_BACK = "      --- back to step {}, and repeat forever"
-_STAYS = "      --- and stays so forever"
 _MAX_CALLS = 6  # a line or two
 
 
@@ -143,27 +142,11 @@ class Evidence:
     story: Story | None = field(default=None, compare=False, repr=False, kw_only=True)
     """The whole run, with the constants, the decisions of its steps, and what is blocked at its end."""
 
-    @property
-    def brief_heading(self) -> str:
-        """The heading for a reader who has just been told which property is violated."""
-        return self.place if self.place and self.reasons else self.heading
-
-    def text(self, width: int = 80, *, is_brief: bool = False) -> str:
-        """The heading and the reasons, within ``width`` columns."""
-        heading = self.brief_heading if is_brief else self.heading
-        lines = [(0, heading + (":" if self.reasons else ".")), *((r.depth + 1, r.text) for r in self.reasons)]
-        if self.assumptions is not None:
-            lines += [(0, ""), (0, self.assumptions.text)]
-        return "\n".join(
-            textwrap.fill(
-                text,
-                width,
-                initial_indent="  " * depth,
-                subsequent_indent="  " * (depth + 2 * bool(depth)),
-                break_on_hyphens=False,
-            )
-            for depth, text in lines
-        )
+    def blocks(self) -> list[Block]:
+        """The heading with its reasons, and for a lasso whether it is forced."""
+        heading = Fact(0, self.heading + (":" if self.reasons else "."))
+        reasons = [Fact(reason.depth + 1, reason.text) for reason in self.reasons]
+        return [Facts([heading, *reasons], is_finding=True), self.assumptions.text if self.assumptions else ""]
 
     def to_json(self) -> EvidenceJson:
         """The same as JSON."""
@@ -211,11 +194,19 @@ class Trace(Displayed):
         return f"<Trace of {in_steps(len(self))}{f' that violates {self.violated}' if self.violated else ''}>"
 
     def __str__(self) -> str:
-        parts = []
-        if self.violated:
-            sentence = f"This run violates {self.violated}{f': {self.claim}' if self.claim else '.'}"
-            parts.append(textwrap.fill(sentence, 80, break_on_hyphens=False))
-        return "\n\n".join([*parts, self.explained()])
+        return to_text(self._document())
+
+    def _document(self) -> list[Block]:
+        from model.results.trace_blocks import run_of
+
+        return [self.violation_sentence, run_of(self)]
+
+    @property
+    def violation_sentence(self) -> str:
+        """Which property the run violates, and what that expects. It is empty if the run is no counterexample."""
+        if not self.violated:
+            return ""
+        return f"This run violates {self.violated}" + (f": {self.claim}" if self.claim else ".")
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(str(self))
@@ -230,11 +221,15 @@ class Trace(Displayed):
         """A counterexample as it is told to a reader. One that is too large to interpret has none."""
         return self.evidence.story if self.evidence else None
 
-    def explained(self, width: int = 80) -> str:
-        """The story of a counterexample, or else the table."""
+    def explanation(self) -> list[Block]:
+        """The story of a counterexample, or else its evidence and all steps."""
         if self.story is not None:
-            return self.story.text(width)
-        return (f"{self.evidence.text(width)}\n\n" if self.evidence else "") + self.table(width)
+            return self.story.blocks()
+        return [*(self.evidence.blocks() if self.evidence else ()), self.all_steps()]
+
+    def explained(self) -> str:
+        """The `explanation` as text."""
+        return to_text(self.explanation())
 
     @property
     def has_picture(self) -> bool:
@@ -288,23 +283,20 @@ class Trace(Displayed):
             rows.append(row)
         return rows
 
-    def table(self, width: int = 80) -> str:
-        """Step, action and what changed, within ``width`` columns."""
-        calls = [s.call for s in self.steps]
-        left = min(max([len(_START), *map(len, calls)]), max(12, width // 2 - 6))
-        right = max(20, width - left - 8)
-        lines = [f"{'step':>4}  {'action':<{left}}  what changed", f"{'-' * 4}  {'-' * left}  {'-' * right}"]
-        lines += _row("0", _START, summary(self.initial), left, right)
+    def all_steps(self) -> Steps:
+        """The initial state, and each step with all that it has changed."""
+        steps = [document.Step(numbers="0", action="initial state", changes=["; ".join(summary(self.initial))])]
         for number, (step, changed) in enumerate(zip(self.steps, self.changes(), strict=True), 1):
-            if number - 1 == self.loop_start:
-                lines.append(_LOOP)
-            words = [f"{name}: {show(before)} -> {show(after)}" for name, (before, after) in changed.items()]
+            changes = [f"{name}: {show(before)} -> {show(after)}" for name, (before, after) in changed.items()]
             if step.fault is not None:
-                words.append(f"FAULT: {step.fault}")
-            lines += _row(str(number), step.call, words or ["nothing"], left, right)
-        if self.loop_start is not None:
-            lines.append(_STAYS if self.loop_start == len(self) else _BACK.format(self.loop_start))
-        return "\n".join(lines)
+                changes.append(f"FAULT: {step.fault}")
+            steps.append(document.Step(numbers=str(number), action=step.call, changes=changes or ["nothing"]))
+        loop_start = None if self.loop_start is None else self.loop_start + 1
+        return Steps(steps=steps, loop_start=loop_start, is_complete=True)
+
+    def table(self, width: int = WIDTH) -> str:
+        """`all_steps` within ``width`` columns."""
+        return steps_text(self.all_steps(), width)
 
 
 def in_steps(count: int) -> str:
@@ -338,14 +330,3 @@ def _json(state: NamedState) -> dict[str, Any]:
     from model.language.data.shown import in_json
 
     return {name: in_json(value) for name, value in state.items()}
-
-
-def _row(number: str, call: str, words: list[str], left: int, right: int) -> list[str]:
-    """The lines of one table row: each entry on lines of its own, except that short summaries share them."""
-    texts = ["; ".join(words)] if number == "0" else words
-    cells = [line for text in texts for line in textwrap.wrap(text, right, subsequent_indent="  ") or [""]]
-    calls = textwrap.wrap(call, left, subsequent_indent="  ") or [""]
-    height = max(len(cells), len(calls))
-    cells += [""] * (height - len(cells))
-    calls += [""] * (height - len(calls))
-    return [f"{number if i == 0 else '':>4}  {calls[i]:<{left}}  {cells[i]}".rstrip() for i in range(height)]

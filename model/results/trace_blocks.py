@@ -1,61 +1,62 @@
-"""A run and its facts as blocks of a document."""
+"""A run as a block of a document: its story in every medium, and its picture and timeline where HTML is shown."""
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from html import escape
+from typing import Final
 
-from gangproof.output.document import Embedded
-from gangproof.output.markdown import code, fenced
-from model.results.story import Reason, filled
+from gangproof.output.document import Block, Details, Figure, Labelled, Medium, Only, Run, Widget
 from model.results.trace import Trace
 
+_IN_HTML: Final = Medium.NOTEBOOK | Medium.PAGE
+
 
 @dataclass(frozen=True, slots=True)
-class TraceBlock(Embedded):
-    """The story of a run, or else its table. HTML adds the pictures and the chart."""
+class TraceRun(Run):
+    """A run that still has its trace, so that a page can add a player."""
 
     trace: Trace
-    as_table: bool = False
-    """Whether a terminal gets the table of all steps even if there is a story."""
-    title: str = ""
-    """The heading of the run on a page."""
-    draw: Callable[[], str | None] = lambda: None
-    """May return an SVG document to show in place of the trace's own. Only HTML calls it."""
-
-    def text(self, width: int) -> str:
-        """Return the story or the table."""
-        return self.trace.table(width) if self.as_table else self.trace.explained(width)
-
-    def markdown(self) -> str:
-        """Return the story as tables, or the table as code."""
-        story = self.trace.story
-        return fenced(self.text(80)) if story is None or self.as_table else story.markdown()
-
-    def html(self) -> str:
-        """Return the story, with the pictures above it and all steps folded below it."""
-        from model.results.display import environment  # a terminal needs no templates
-
-        template = environment().get_template("trace.html.j2")
-        return template.render(trace=self.trace, picture=self.draw(), with_claim=False)
 
 
-@dataclass(frozen=True, slots=True)
-class Facts(Embedded):
-    """Facts in the spec's own terms, each indented below the one that it explains."""
+def run_of(
+    trace: Trace,
+    *,
+    title: str = "",
+    introduction: Sequence[Block] = (),
+    as_table: bool = False,
+    draw: Callable[[], str | None] = lambda: None,
+) -> TraceRun:
+    """Return the story of ``trace``, or ``as_table`` all its steps.
 
-    reasons: Sequence[Reason]
+    ``draw`` may return an SVG document to show in place of the trace's own picture.
+    """
+    told = [trace.all_steps()] if as_table else trace.explanation()
+    timeline = Widget(functools.partial(_timeline, trace))
+    further: Block = timeline
+    if trace.story is not None and not as_table:
+        further = Details("All steps", lambda: [timeline, trace.all_steps()])
+    blocks = [*introduction, *_picture(trace, draw), *told, Only(Medium.NOTEBOOK, [further])]
+    return TraceRun(title, blocks, trace)
 
-    def text(self, width: int) -> str:
-        """Return the facts. A line does not end between a name and its value."""
-        return "\n".join(line for fact in self.reasons for line in filled(fact.text, "  " * fact.depth, width))
 
-    def markdown(self) -> str:
-        """Return a nested list."""
-        return "\n".join(f"{'  ' * fact.depth}- {code(fact.text)}" for fact in self.reasons)
+def _picture(trace: Trace, draw: Callable[[], str | None]) -> list[Block]:
+    if trace.illustration is not None and trace.illustration.error:
+        return [Only(_IN_HTML, [Labelled("No picture", trace.illustration.error)])]
+    if not trace.has_picture:
+        return []
 
-    def html(self) -> str:
-        """Return a line for each fact."""
-        line = '<div style="font-family:monospace;margin-left:{}ch">{}</div>'
-        return "".join(line.format(2 * fact.depth, escape(fact.text)) for fact in self.reasons)
+    def svg() -> str:
+        return draw() or trace.svg(with_claim=False)
+
+    # A notebook's viewer would remove an inline picture. On a page, its text can be searched.
+    image = Figure("The cluster during the run. The steps follow as text.", svg)
+    inline = Widget(lambda: f'<div class="picture" tabindex="0">{svg()}</div>')
+    return [Only(Medium.NOTEBOOK, [image]), Only(Medium.PAGE, [inline])]
+
+
+def _timeline(trace: Trace) -> str:
+    from model.results.display import environment  # a terminal needs no templates
+
+    return environment().get_template("timeline.html.j2").render(trace=trace) if trace.steps else ""

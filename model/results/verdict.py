@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
+from gangproof.output.document import Block, Headline, Status
 from gangproof.output.notebook import Displayed
+from gangproof.output.text import to_text
 from gangproof.runtime.errors import UnknownKeyError
 from model.language.machine.out_of_date import first_out_of_date
 from model.language.terms.properties import DOES_NOT_APPLY
@@ -84,8 +85,11 @@ class PropertyVerdict(Displayed):
         return self.is_finding or self.outcome is Outcome.HOLDS
 
     def __str__(self) -> str:
-        headline = textwrap.fill(f"{self.outcome.name} {self.name}: {self.how}", 80, subsequent_indent="  ")
-        return headline if self.trace is None else f"{headline}\n\n{self.trace}"
+        return to_text(self._document())
+
+    def _document(self) -> list[Block]:
+        headline = Headline(f"{self.name}: {self.how}", Status(self.outcome.name))
+        return [headline] if self.trace is None else [headline, *self.trace._document()]
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(str(self))

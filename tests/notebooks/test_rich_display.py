@@ -43,7 +43,7 @@ def test_who_takes_part_in_a_step() -> None:
     assert [[chart.entities[i] for i in who] for who in chart.involved] == [["b", "n"], [SYSTEM, "b"], [SYSTEM, "a"]]
 
 
-@pytest.mark.parametrize(("start", "told"), [(0, "Steps 1 to 2 repeat"), (2, "stays in this state")])
+@pytest.mark.parametrize(("start", "told"), [(0, "steps repeat"), (2, "stays in this state")])
 def test_an_endless_run_says_so(start: int, told: str) -> None:
     assert told in Trace(START, (Step("idle", (), START),) * 2, start)._repr_html_()
 

@@ -174,4 +174,4 @@ def test_a_long_value_is_not_shortened():
     value = "{" + ", ".join(f"app{n}" for n in range(40)) + "}"
     html = Trace({"waiting": "{}"}, (Step("add", (), {"waiting": value}),))._repr_html_()
     assert f">{value}</div>" in html
-    assert f"<b>{value}</b>" in html
+    assert value in html

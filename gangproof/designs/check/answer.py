@@ -21,10 +21,10 @@ from gangproof.designs.blocks import (
     warning_lines,
 )
 from gangproof.designs.check.coverage import unseen_blocks, vacuity_blocks
-from gangproof.output.document import Block, Code, Headline, Lines, Section, Table
+from gangproof.output.document import Block, Code, Headline, Hint, Lines, Section, Table
 from gangproof.output.text import counted
 from model.results.headline import draws_statistics, finding_text, named_beside, remarks, told_violation
-from model.results.trace_blocks import TraceBlock
+from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, PropertyVerdict, Verdict, traced_violations
 from model.results.wording import MAX_NAMES
 
@@ -34,9 +34,7 @@ _MAX_EQUAL_ROWS = 3
 """An exhausted budget gives all properties the same reason, which is then said once."""
 
 
-def verdict_blocks(
-    verdict: Verdict, *, shown: str | None, verbose: bool, in_python: bool, is_repeated_last: bool
-) -> Iterator[Block]:
+def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_repeated_last: bool) -> Iterator[Block]:
     """Yield the verdict, the trace of ``shown`` or of the first violation, the main properties, and what fails.
 
     Beside a violation, the other properties are only named or counted. ``verbose`` adds the statistics, the table of
@@ -50,16 +48,16 @@ def verdict_blocks(
         if told.trace is not None and part is not None and part.command and not is_repeated_last:
             yield how_to_repeat(part.command)
         if told.trace is None and not verdict.selected:
-            yield f"--property only chooses the trace. To check no other property, write --only {shown}"
-    option = 'result["NAME"]' if in_python else "--property NAME"
+            yield Hint(command=f"--property only chooses the trace. To check no other property, write --only {shown}")
+    option = "--property NAME"
     if told is not None and told.outcome is Outcome.VIOLATED and not verbose:
         named = named_beside(verdict, told)
         unnamed = [result for result in verdict.properties if result.name not in named or len(named) > MAX_NAMES]
-        others = [also_violated(unnamed, told, option), others_text(unnamed, in_python=in_python)]
-        yield Lines([*others, *_unused_text(verdict), *remarks(verdict, in_python=in_python)])
+        others = [also_violated(unnamed, told, option), others_text(unnamed)]
+        yield Lines([*others, *_unused_text(verdict), *remarks(verdict)])
     else:
         yield also_violated(verdict.properties, told, option)
-        yield from _properties_and_coverage(verdict, verbose=verbose, in_python=in_python)
+        yield from _properties_and_coverage(verdict, verbose=verbose)
     if not verbose and not verdict.what_to_run:
         yield all_properties(verdict.properties)
     undeclared = verdict.draws.undeclared if verdict.draws else ()
@@ -91,7 +89,7 @@ def other_runs(verdict: Verdict, shown: str | None) -> Iterator[Block]:
             title += f", in the scope {part.scope.name}"
         elif part is not None and part.verdict.changed_parameters:
             title += instance_text(", at", part.verdict.changed_parameters)
-        yield TraceBlock(result.trace, title=title)
+        yield run_of(result.trace, title=title, introduction=[result.trace.claim])
         yield f"Note on this trace: {result.note}." if result.note else ""
 
 
@@ -124,16 +122,16 @@ def _scope_text(verdict: Verdict, result: PropertyVerdict) -> list[str]:
     return [sizes.removesuffix(":") + "."]
 
 
-def _properties_and_coverage(verdict: Verdict, *, verbose: bool, in_python: bool) -> Iterator[Block]:
+def _properties_and_coverage(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
     yield main_table([] if verdict.what_to_run else verdict.main_verdicts)
     if verbose:
         yield properties_table(verdict.properties)
-        yield Lines(list(remarks(verdict, in_python=in_python)))
+        yield Lines(list(remarks(verdict)))
         yield Table(("action", "fired"), [(name, f"{count:,}") for name, count in verdict.coverage.actions.items()])
     else:
         yield from _doubtful(verdict.properties)
-        others = others_hold_text(verdict.properties, verdict.main_verdicts, in_python=in_python)
-        yield Lines([others, *remarks(verdict, in_python=in_python)])
+        others = others_hold_text(verdict.properties, verdict.main_verdicts)
+        yield Lines([others, *remarks(verdict)])
     if verdict.unseen is not None:
         blocked = [action for action in verdict.unseen.blocked if verbose or action.action in verdict.never_fired]
         values = verdict.unseen.values if verbose or verdict.strict else ()

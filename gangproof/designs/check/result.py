@@ -9,8 +9,8 @@ from pathlib import Path
 from gangproof.designs.check.answer import how_to_repeat, verdict_blocks
 from gangproof.designs.check.json import check_answer
 from gangproof.designs.reproduction.result import Manifests
-from gangproof.output.answer import IN_PYTHON, Answer, Json, as_markdown
-from gangproof.output.document import Block, Lines
+from gangproof.output.answer import Answer, Json, as_markdown
+from gangproof.output.document import Block, Hint, Lines
 from gangproof.output.rows import Row, searched_rows
 from gangproof.runtime.errors import UsageError
 from model.results.verdict import Verdict
@@ -29,7 +29,6 @@ class Checked(Answer, Verdict):
     find_rows: Callable[[float | None], list[dict[str, object]]] | None = field(default=None, compare=False)
 
     json_format = Json("check", check_answer)
-    notebook_options = IN_PYTHON
 
     @searched_rows
     def rows(self, *, time_limit: float | None = None) -> list[Row]:
@@ -48,12 +47,10 @@ class Checked(Answer, Verdict):
         return self.outcome.exit_status
 
     def document(
-        self, *, shown: str | None = None, verbose: bool = False, in_python: bool = False, command: str | None = None
+        self, *, shown: str | None = None, verbose: bool = False, command: str | None = None
     ) -> Iterator[Block]:
         """Yield the answer, with the trace of the property ``shown`` and lastly the ``command`` that repeats it."""
-        yield from verdict_blocks(
-            self, shown=shown, verbose=verbose, in_python=in_python, is_repeated_last=bool(command)
-        )
+        yield from verdict_blocks(self, shown=shown, verbose=verbose, is_repeated_last=bool(command))
         yield self.manifests_note(shown)
         if command:
             yield how_to_repeat(command)
@@ -62,10 +59,10 @@ class Checked(Answer, Verdict):
         """Say what the option ``manifests`` wrote, if it was given."""
         if self.manifests is None:
             return Lines([])
-        lines = str(self.manifests).splitlines()
+        lines: list[Block] = [*str(self.manifests).splitlines()]
         other, first = self.manifests.property, self.leading_violation
         if shown is None and first is not None and other != first.name:
-            lines.append(f"That is not the counterexample above. To print it, add --property {other}.")
+            lines.append(Hint("That is not the counterexample above", command=f"--property {other} prints it"))
         return Lines(lines)
 
     def markdown(self, name: str | None = None) -> str:

@@ -11,7 +11,7 @@ from model.conform import Conformance, Divergence, Ending
 from model.explain.guards import explain_call
 from model.explain.scenes import illustrated
 from model.language import Machine
-from model.results.trace_blocks import TraceBlock
+from model.results.trace_blocks import run_of
 
 _MAX_EXPECTED = 12
 _MAX_DRAWN_RECORDS = 100
@@ -35,13 +35,13 @@ def conformance_blocks(machine: Machine, found: Conformance, *, show_run: bool =
     if divergence is not None and divergence.run is not None:
         yield from _divergence(machine, divergence)
         yield Heading("a run that explains the earlier records")
-        yield TraceBlock(divergence.run, as_table=True)
+        yield run_of(divergence.run, as_table=True)
     elif divergence is None and show_run and found.run is not None:
         yield Heading("a run that explains it")
-        yield TraceBlock(found.run, as_table=True)
+        yield run_of(found.run, as_table=True)
         return
     if (run := found.run) is not None and found.matched <= _MAX_DRAWN_RECORDS:
-        yield Details("The run as a diagram", lambda: [TraceBlock(illustrated(machine, run))])
+        yield Details("The run as a diagram", lambda: [run_of(illustrated(machine, run))])
 
 
 def _verdict(machine: Machine, found: Conformance) -> str:

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import changes_in_force, instance_text, warning_lines
 from gangproof.designs.diff.costs import cost_table, same_costs
-from gangproof.designs.diff.edits import Edits
 from gangproof.designs.diff.headline import effect_in_scope, extent
 from gangproof.designs.diff.runs import (
     begins_with,
@@ -18,7 +17,7 @@ from gangproof.designs.diff.runs import (
     inclusion_blocks,
     still_failing_briefly,
 )
-from gangproof.output.document import Block, Code, Details, Headline, Lines, Status, Table
+from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Patch, Status, Table
 from gangproof.output.text import counted
 from model.difference import Difference
 from model.difference.result import NO_EFFECT, Trend
@@ -30,13 +29,13 @@ if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
 
 
-def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterator[Block]:
+def diff_blocks(found: Diffed, shown: str | None) -> Iterator[Block]:
     """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
     sides = map(_side, ("old", "new"), found.names, (found.old, found.new))
-    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_below_headline(found, in_python)])
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_below_headline(found)])
     if found.scopes and not found.draws:
         yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
-    yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "", in_python=in_python)
+    yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "")
     yield same_costs(found)
 
     healed = healed_names(found)
@@ -44,32 +43,29 @@ def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterato
     is_gain_first = shown is None and found.outcome is Outcome.HOLDS and bool(found.better or (healed and not name))
     if is_gain_first:
         part = found.part_with(found[healed[0]].old)
-        yield _scope(found, part)
-        yield from healed_run(part, healed[0])
+        yield from healed_run(part, healed[0], lead=_scope(found, part))
         yield still_failing_briefly(found.part_with(found[name].new), name) if name else ""
         name, trace = None, part[healed[0]].healed_run
     elif name:
         verdict = found[name].latest
         part, trace = found.part_with(verdict), verdict.trace
-        yield _scope(found, part)
-        yield from failing_run(part, name)
+        yield from failing_run(part, name, lead=_scope(found, part))
     else:
         trace = None
     if healed and not is_gain_first:
         part = found.part_with(found[healed[0]].old)
         yield healed_briefly(part, healed[0], found.where(part))
-    yield advice_on_doubt(found, in_python=in_python)
-    yield other_violations(found, name, in_python=in_python)
+    yield advice_on_doubt(found)
+    yield other_violations(found, name)
 
     yield from _properties(found)
-    yield Edits(found.edits)
+    yield Patch([(edit.title, edit.lines) for edit in found.edits])
     yield from notes(found)
     for runs in found.comparisons:
         if found.draws and runs.outcome is Outcome.HOLDS:
             continue  # the runs of most drawn sets were not compared
         part = found.part_with(runs)
-        yield _scope(found, part) if runs.trace is not None else ""
-        yield from inclusion_blocks(part, runs, trace)
+        yield from inclusion_blocks(part, runs, trace, lead=_scope(found, part) if runs.trace is not None else "")
         if runs.trace is not None and not begins_with(trace, runs.trace):
             trace = runs.trace  # it is now the run above
     yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
@@ -81,22 +77,30 @@ def healed_names(found: Difference) -> list[str]:
     return sorted(names, key=lambda name: (name not in found.better, found.is_secondary(name)))
 
 
-def advice_on_doubt(found: Difference, *, in_python: bool) -> str:
+def advice_on_doubt(found: Difference) -> Block:
     """Say how to decide whether a run that only the new spec has shows a new fault."""
     in_doubt = (c.name for c in found.properties if c.trend is Trend.UNKNOWN and c.failures and c.failures.added)
     if found.outcome is not Outcome.UNKNOWN or (name := next(in_doubt, None)) is None:
         return ""
-    return (
-        f"To decide, repair the old fault of {name} in both specs, and compare them again. If the new runs only meet "
-        f"that fault, name the other properties with {'only=' if in_python else '--only'}."
+    selecting = "If the new runs only meet that fault, name the other properties with"
+    return Lines(
+        [
+            f"To decide, repair the old fault of {name} in both specs, and compare them again.",
+            Hint(command=f"{selecting} --only", python=f"{selecting} only="),
+        ]
     )
 
 
-def other_violations(found: Difference, shown: str | None, *, in_python: bool) -> str:
+def other_violations(found: Difference, shown: str | None) -> Block:
     """Name the properties that the new spec violates, other than the one whose run is ``shown``."""
     others = [c.name + " (old statement)" * c.holds_only_as_restated for c in found.counterexamples if c.name != shown]
-    lead, option = "Also violated" if shown else "Violated in both", "text(NAME)" if in_python else "--property NAME"
-    return f"{lead}: {', '.join(others)}; {option} shows the trace." if others else ""
+    if not others:
+        return ""
+    return Hint(
+        f"{'Also violated' if shown else 'Violated in both'}: {', '.join(others)}",
+        command="--property NAME shows the trace",
+        python="text(NAME) shows the trace",
+    )
 
 
 def other_runs(found: Diffed, *, failing: str | None, healed: str | None) -> Iterator[Details]:
@@ -112,10 +116,8 @@ def other_runs(found: Diffed, *, failing: str | None, healed: str | None) -> Ite
             yield Details(f"A run that no longer violates {name}", blocks)
 
 
-def _placed(
-    found: Diffed, part: Difference, run: Callable[[Difference, str], Iterator[Block]], name: str
-) -> list[Block]:
-    return [f"This run is {found.where(part)}." if part.scope else "", *run(part, name)]
+def _placed(found: Diffed, part: Difference, run: Callable[..., Iterator[Block]], name: str) -> Iterator[Block]:
+    return run(part, name, lead=f"This run is {found.where(part)}." if part.scope else "")
 
 
 def notes(found: Difference) -> Iterator[Block]:
@@ -133,10 +135,10 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
     return f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})"
 
 
-def _below_headline(found: Diffed, in_python: bool) -> Iterator[Block]:
+def _below_headline(found: Diffed) -> Iterator[Block]:
     if found.broken_scopes:
         yield Code(f"To repeat it: {found.broken_scopes[0].command}")
-    yield extent(found, in_python=in_python)
+    yield extent(found)
     if found.drawn is not None:
         yield Code(f"To repeat it: {found.drawn.command}")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.document import Block, Lines, Table
+from gangproof.output.document import Block, Hint, Lines, Table
 from gangproof.output.text import counted
 from model.difference.result import MostCalls
 from model.results.covered import in_sets
@@ -19,9 +19,7 @@ _MAX_COSTS_OF_MANY_SETS: Final = 3
 """Each also names its set, which may take several lines."""
 
 
-def cost_table(
-    found: Diffed, among: str, sets_like: Callable[[str, MostCalls], int | None] = lambda *_: None, *, in_python: bool
-) -> Block:
+def cost_table(found: Diffed, among: str, sets_like: Callable[[str, MostCalls], int | None] = lambda *_: None) -> Block:
     """The first figures that change, and the first that rises, because falling ones must not hide it.
 
     If they are the greatest changes ``among`` several sets, each names its set, and counts the ``sets_like`` it.
@@ -39,8 +37,11 @@ def cost_table(
     headings = ["in one run, at most", "before", "after", *(["where"] if among else [])]
     caption = f"The greatest changes in {among}, each with the figures of one set:" if among and rows else ""
     others = len(costs) - len(rows)
-    listing = "most_calls" if in_python else "--json"
-    more = f"... and {counted(others, 'other action')}; {listing} lists all" if others else ""
+    more: Block = ""
+    if others:
+        more = Hint(
+            f"... and {counted(others, 'other action')}", command="--json lists all", python="most_calls lists all"
+        )
     return Lines([caption, Table(headings, rows), more])
 
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from gangproof.output.document import Block, Hint
 from model.difference.comparing import is_size
 from model.difference.result import DRAWN, NO_EFFECT, Change, Difference, Trend
 from model.results.covered import in_sets
 from model.results.doubts import first_doubt
 from model.results.drawn import Draws
+from model.results.headline import advice_on_draws
 from model.results.verdict import OUT_OF_DATE, Outcome
 from model.results.wording import format_values, listed_briefly
 
@@ -163,7 +165,7 @@ def where(part: Difference) -> str:
     return f"in the scope {part.scope.name}" if part.scope else ""
 
 
-def extent(found: Difference, *, in_python: bool) -> str:
+def extent(found: Difference) -> Block:
     """A sentence on the sets that were drawn, or if it holds at one set of sizes although there are others."""
     if found.draws is not None and found.outcome is Outcome.VIOLATED:
         return "" if found.drawn is None else "The draws have found that set."
@@ -171,11 +173,12 @@ def extent(found: Difference, *, in_python: bool) -> str:
         return _extent_of_draws(found, found.draws)
     if found.scopes or found.outcome is not Outcome.HOLDS:
         return ""
-    scopes, draws = ("scopes=True", "draws=100") if in_python else ("--scopes", "--draws 100")
+    covered = "This covers one set of sizes"
     if others := len(found.machines[1].scopes):
-        return f"This covers one set of sizes; {scopes} also compares {others} other scope{'s' * (others > 1)}."
+        gain = f"also compares {others} other scope{'s' * (others > 1)}"
+        return Hint(covered, command=f"--scopes {gain}", python=f"scopes=True {gain}")
     can_draw = found.scope is None and found.refines is None and any(map(is_size, found.new.parameters.values()))
-    return f"This covers one set of sizes; {draws} also tries others." if can_draw else ""
+    return advice_on_draws(covered) if can_draw else ""
 
 
 def _extent_of_draws(found: Difference, draws: Draws) -> str:

@@ -8,12 +8,11 @@ from typing import TYPE_CHECKING
 from gangproof.designs.blocks import instance_text
 from gangproof.designs.diff.answer import advice_on_doubt, healed_names, notes, other_runs, other_violations
 from gangproof.designs.diff.costs import cost_table
-from gangproof.designs.diff.edits import Edits
 from gangproof.designs.diff.ranges_counts import cost_in_sound_sets, property_table
 from gangproof.designs.diff.ranges_headline import extent, lead_in, remarks
 from gangproof.designs.diff.runs import failing_run, healed_briefly
-from gangproof.output.document import Block, Code, Headline, Lines, Section, Table
-from gangproof.output.text import WIDTH
+from gangproof.output.document import Block, Code, Headline, Lines, Patch, Section, Table
+from gangproof.output.text import to_text
 from model.difference.facts import Fact, Kind
 from model.difference.over_ranges.changes import Changes
 from model.difference.result import Difference
@@ -28,7 +27,7 @@ _MAX_EDIT_LINES = 6
 """Enough for two guards. With more, the counts would scroll out of sight."""
 
 
-def ranges_blocks(found: DiffedInRanges, shown: str | None, *, in_python: bool) -> Iterator[Block]:
+def ranges_blocks(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
     """Yield the answer, with the run of the property ``shown`` or of one that is violated."""
     sides = (
         with_subject(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}", verdict.about)
@@ -36,18 +35,17 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None, *, in_python: bool) 
     )
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), extent(found)])
     yield Table(*property_table(found.ranges))
-    yield Lines(remarks(found, in_python=in_python))
-    yield cost_table(found, _costed_sets(found.ranges), found.ranges.sets_like, in_python=in_python)
+    yield Lines(remarks(found))
+    yield cost_table(found, _costed_sets(found.ranges), found.ranges.sets_like)
     yield Lines([" ".join(cost_in_sound_sets(found.ranges))])
     yield _healed(found)
     if name := shown or found.leading_name:
         part = found.part_with(found[name].latest)
-        yield Lines([f"{lead_in(found, name)}."])
-        yield from failing_run(part, name, is_in_headline=True)
+        yield from failing_run(part, name, lead=Lines([f"{lead_in(found, name)}."]), is_in_headline=True)
         yield _edits(part)
         yield Section("To repeat it:", [Code(found.command_of(part, name))])
-        yield advice_on_doubt(found, in_python=in_python)
-        yield other_violations(found, name, in_python=in_python)
+        yield advice_on_doubt(found)
+        yield other_violations(found, name)
     elif (example := found.example_of_cost) is not None:
         yield _edits(example)
         yield Section("To see that lost run:", [Code(found.command_of(example))])
@@ -73,7 +71,7 @@ def _healed(found: DiffedInRanges) -> Block:
 
 def _edits(part: Difference) -> Block:
     """The changed declarations, which have the values of one set. The plain diff of that set has the long ones."""
-    edits = Edits(part.edits)
-    if edits.text(WIDTH).count("\n") < _MAX_EDIT_LINES:
+    edits = Patch([(edit.title, edit.lines) for edit in part.edits])
+    if to_text([edits]).count("\n") < _MAX_EDIT_LINES:
         return edits
     return Lines([f"Changed: {listed_briefly([f'{edit.kind} {edit.name}' for edit in part.edits])}."])

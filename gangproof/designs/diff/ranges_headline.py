@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from gangproof.designs.diff import headline, ranges_counts
+from gangproof.output.document import Block
 from model.difference.facts import Kind
 from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.result import NO_EFFECT, Change, Difference, Trend
@@ -40,14 +41,17 @@ def extent(found: DifferenceInRanges) -> str:
     return f"This covers {count} of {covered.ranges_text}{accepted}{f', with {sizes}' if sizes else ''}."
 
 
-def remarks(found: DifferenceInRanges, *, in_python: bool) -> list[str]:
+def remarks(found: DifferenceInRanges) -> list[Block]:
     """The sentences below the table."""
     covered = found.ranges.covered
     # `extent` has told the sizes and the rejected sets, so only the excluded sets are news.
     covered = replace(covered, lengths={}, rejected=(covered.excluded and covered.excluded.sets) or 0)
-    remarks = [*ranges_counts.remarks(found.ranges), *covered.remarks(is_unknown=found.outcome is Outcome.UNKNOWN)]
+    remarks: list[Block] = [
+        *ranges_counts.remarks(found.ranges),
+        *covered.remarks(is_unknown=found.outcome is Outcome.UNKNOWN),
+    ]
     if covered.assumption and found.outcome is Outcome.HOLDS:
-        remarks.append(advice_on_rule(found.machines[1], in_python=in_python))
+        remarks.append(advice_on_rule(found.machines[1]))
     return remarks
 
 

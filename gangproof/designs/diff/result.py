@@ -11,7 +11,7 @@ from gangproof.designs.diff.answer import diff_blocks
 from gangproof.designs.diff.json import diff_answer
 from gangproof.designs.diff.ranges_answer import ranges_blocks
 from gangproof.designs.diff.ranges_counts import property_table
-from gangproof.output.answer import IN_PYTHON, Answer, Json, as_markdown, with_notices
+from gangproof.output.answer import Answer, Json, as_markdown, with_notices
 from gangproof.output.document import Block
 from gangproof.output.rows import Row, searched_rows
 from gangproof.output.text import to_text
@@ -30,7 +30,6 @@ class Diffed(Answer, Difference):
     """With several scopes or sets, the answers of which this one is merged."""
 
     json_format = Json("diff", diff_answer)
-    notebook_options = IN_PYTHON
 
     @property
     def exit_status(self) -> int:
@@ -60,9 +59,9 @@ class Diffed(Answer, Difference):
         """With ranges, one row for each set."""
         raise UsageError("`rows` needs a diff with a range, as in quota=gangproof.Between(1, 6)")
 
-    def document(self, *, shown: str | None = None, in_python: bool = False) -> Iterator[Block]:
+    def document(self, *, shown: str | None = None) -> Iterator[Block]:
         """Yield the answer, with the new spec's run for the property ``shown``."""
-        return diff_blocks(self, shown, in_python=in_python)
+        return diff_blocks(self, shown)
 
     def text(self, name: str | None = None) -> str:
         """Return the answer of the command. It has the run of the property ``name``, or the one that matters most."""
@@ -110,8 +109,8 @@ class DiffedInRanges(Diffed, DifferenceInRanges):
         cells = [f"{heading} in {count}" for heading, count in zip(headings, counts, strict=False) if count != "0"]
         return f"Of {in_sets(self.ranges.covered.searched)}: {', '.join(cells)}" if cells else ""
 
-    def document(self, *, shown: str | None = None, in_python: bool = False) -> Iterator[Block]:
-        return ranges_blocks(self, shown, in_python=in_python)
+    def document(self, *, shown: str | None = None) -> Iterator[Block]:
+        return ranges_blocks(self, shown)
 
 
 def diffed(found: Difference, names: tuple[str, str]) -> Diffed:

@@ -8,29 +8,34 @@ from dataclasses import replace
 
 from gangproof.designs.blocks import claim_sentences
 from gangproof.designs.diff.pictures import both_sides
-from gangproof.output.document import Block, Lines
+from gangproof.output.document import Block, Facts, Lines, Medium, Only
 from model.difference import Difference, Inclusion
 from model.difference.parting import parting
 from model.difference.result import Parting
 from model.results.story import Reason
 from model.results.trace import Trace
-from model.results.trace_blocks import Facts, TraceBlock
+from model.results.trace_blocks import TraceRun, run_of
+from model.results.verdict import Outcome
 from model.semantics import Semantics
 
 _MAX_CALLS = 10
 """Of a run that is told in one sentence."""
 
 
-def failing_run(part: Difference, name: str, *, is_in_headline: bool = False) -> Iterator[Block]:
-    """Yield the new spec's run for the property ``name``. If the old spec fails too, say where it differs."""
+def failing_run(part: Difference, name: str, *, lead: Block = "", is_in_headline: bool = False) -> Iterator[Block]:
+    """Yield the new spec's run for the property ``name``, after ``lead``. Say where the old spec differs."""
     change = part[name]
     verdict = change.latest
     statement = "the old statement of " if verdict is change.old_statement else ""
+    introduction = [lead]
     if statement and not is_in_headline:
-        yield f"This run is about {name} as the old spec states it."
-    yield Lines(claim_sentences(verdict, is_in_headline=is_in_headline))
-    if verdict.trace is not None:
-        yield _drawn(part, verdict.trace, "new", f"A run of the new spec that violates {statement}{name}")
+        introduction.append(f"This run is about {name} as the old spec states it.")
+    introduction.append(Lines(claim_sentences(verdict, is_in_headline=is_in_headline)))
+    if verdict.trace is None:
+        yield from introduction
+    else:
+        verb = "violates" if verdict.outcome is Outcome.VIOLATED else "reaches"
+        yield _drawn(part, verdict.trace, "new", f"A run of the new spec that {verb} {statement}{name}", introduction)
     if verdict.note is not None:
         yield f"Note on this trace: {verdict.note}."
     if change.failures is not None and (added := change.failures.added) is not None:
@@ -39,15 +44,15 @@ def failing_run(part: Difference, name: str, *, is_in_headline: bool = False) ->
             yield "The old spec can reach the same failing state, so only the way there is new."
 
 
-def healed_run(part: Difference, name: str, place: str = "") -> Iterator[Block]:
-    """Yield a run of the old spec that no longer fails, and where the new spec differs. ``place`` names the set."""
+def healed_run(part: Difference, name: str, *, lead: Block = "") -> Iterator[Block]:
+    """Yield a run of the old spec that no longer fails, after ``lead``, and where the new spec differs."""
     change = part[name]
     if change.old is None or (trace := change.healed_run) is None:
         return
-    lead = " ".join(filter(None, (f"This run of the old spec violates {name}", place)))
-    lead += "." if change.gains_success else ", and no longer does so."
-    yield Lines([lead, *claim_sentences(replace(change.old, trace=trace), is_in_headline=True)])
-    yield _drawn(part, trace, "old", f"A run of the old spec that violates {name}")
+    sentence = f"This run of the old spec violates {name}"
+    sentence += "." if change.gains_success else ", and no longer does so."
+    claim = Lines([sentence, *claim_sentences(replace(change.old, trace=trace), is_in_headline=True)])
+    yield _drawn(part, trace, "old", f"A run of the old spec that violates {name}", [lead, claim])
     if (found := _healing(part, name, trace)) is not None:
         yield _parting_lines(found)
 
@@ -70,17 +75,23 @@ def still_failing_briefly(part: Difference, name: str) -> str:
     return "" if trace is None else f"{name} still fails {_calls(trace)}."
 
 
-def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None) -> Iterator[Block]:
+def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None, *, lead: Block) -> Iterator[Block]:
     """Yield whether one spec has every run of the other, and if not, a run that it lacks."""
     if runs.trace is None or runs.parting is None:
-        yield f"{runs.summary}."
+        yield from (lead, f"{runs.summary}.")
     elif shown is not None and begins_with(shown, runs.trace):
         how = "the same steps" if _is_prefix(shown, runs.trace) else "the same calls, but with other effects"
-        yield f"{runs.summary}. The run above begins with {how}."
+        yield from (lead, f"{runs.summary}. The run above begins with {how}.")
     else:
-        yield f"{runs.summary}:"
-        yield _drawn(part, runs.trace, runs.side, runs.summary)
-        yield _parting_lines(runs.parting)
+        caption = Only(~Medium.PAGE, [f"{runs.summary}:"])  # a page has it as the heading
+        run = _drawn(part, runs.trace, runs.side, runs.summary, [lead, caption])
+        if shown is None:
+            yield from (run, _parting_lines(runs.parting))
+        else:  # a comment has one run, and tells any other in a sentence
+            calls = _few([step.call for step in runs.trace.steps]) or "its initial state"
+            parted = _parting_lines(runs.parting, with_facts=False)
+            yield Only(~Medium.COMMENT, [run, _parting_lines(runs.parting)])
+            yield Only(Medium.COMMENT, [lead, f"{runs.summary}: {calls}.", parted])
 
 
 def begins_with(trace: Trace | None, start: Trace) -> bool:
@@ -93,8 +104,8 @@ def _is_prefix(trace: Trace, start: Trace) -> bool:
     return (trace.initial, trace.steps[: len(start)]) == (start.initial, start.steps)
 
 
-def _drawn(part: Difference, trace: Trace, side: str, title: str) -> TraceBlock:
-    return TraceBlock(trace, title=title, draw=functools.partial(both_sides, part, trace, side))
+def _drawn(part: Difference, trace: Trace, side: str, title: str, introduction: Sequence[Block]) -> TraceRun:
+    return run_of(trace, title=title, introduction=introduction, draw=functools.partial(both_sides, part, trace, side))
 
 
 def _healing(part: Difference, name: str, trace: Trace) -> Parting | None:

@@ -15,11 +15,11 @@ from gangproof.designs.drivers.flaws import ROUNDS
 from gangproof.designs.drivers.untaken import Untaken
 from gangproof.designs.drivers.vocabulary import call_text
 from gangproof.designs.guards import guard_blocks
-from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table
-from gangproof.output.text import NO_BREAK, WIDTH, counted
+from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table, edited
+from gangproof.output.text import NO_BREAK, counted
 from model.parameters.tuples import is_numeric
 from model.results.trace import Evidence, NamedState, Trace, show
-from model.results.trace_blocks import TraceBlock
+from model.results.trace_blocks import run_of
 from model.results.wording import format_values, listed
 from specs._support.subjects import subject_of
 
@@ -46,7 +46,7 @@ def document(result: FuzzedDriver, command: Sequence[str]) -> Iterator[Block]:
         yield _run_table(failure)
         yield from cause(failure)
         if (trace := failure.trace) and 0 < len(trace) <= _MAX_DRAWN_STEPS:
-            yield Details("The run of the spec", lambda: [TraceBlock(trace)])
+            yield Details("The run of the spec", lambda: [run_of(trace)])
         yield Lines(list(_notes_on_failure(result, failure)))
     elif result.played:
         yield Lines(list(_notes_on_parting(result, result.played)))
@@ -68,7 +68,7 @@ def cause(failure: Failure) -> Iterator[Block]:
             yield from guard_blocks(guard, "there")
     elif failure.trace and failure.trace.evidence:
         evidence = _for_code(failure.trace.evidence, failure.trace)
-        yield Code(_CELL_FILE.sub("in a cell, line ", evidence.text(WIDTH)))
+        yield from edited(evidence.blocks(), lambda text: _CELL_FILE.sub("in a cell, line ", text))
 
 
 def _for_code(evidence: Evidence, trace: Trace) -> Evidence:

@@ -6,13 +6,12 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from gangproof.designs.blocks import heading, warning_lines
-from gangproof.output.document import Block, Headline, Lines, Section, Table
+from gangproof.output.document import Block, Facts, Headline, Lines, Section, Table
 from gangproof.output.text import counted
 from model.language import Location
 from model.mutants.result import JudgedMutant, MutantFate
 from model.results.story import Reason
 from model.results.trace import in_steps
-from model.results.trace_blocks import Facts
 
 if TYPE_CHECKING:
     from gangproof.designs.mutants.generated import MutationReport

@@ -74,10 +74,10 @@ def proof_blocks(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[
 
 def _properties(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[Block]:
     violated = result.leading_violation
-    violations = also_violated(result.properties, violated, 'result["NAME"]' if in_python else "--only NAME")
+    violations = also_violated(result.properties, violated, "--only NAME")
     closing: list[Block] = []
     if violated is not None and not verbose:
-        closing += [violations, others_text(result.properties, in_python=in_python)]
+        closing += [violations, others_text(result.properties)]
     else:
         yield violations
         yield main_table(result.main_verdicts)
@@ -85,7 +85,7 @@ def _properties(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[B
             yield properties_table(result.properties)
         else:
             yield Lines(list(reasons(result)))
-            closing.append(others_hold_text(result.properties, result.main_verdicts, in_python=in_python))
+            closing.append(others_hold_text(result.properties, result.main_verdicts))
     closing += remarks(result, in_python=in_python, verbose=verbose)
     if result.for_any_values and result.outcome is Outcome.HOLDS and not in_python:
         closing.append(Section("For every size and value:", [Code(result.for_any_values)]))

@@ -123,7 +123,7 @@ def test_the_evidence_of_a_lost_goal_blames_only_the_job_that_cannot_run(goal):
 
 def test_no_job_is_blamed_if_each_can_run_but_not_both():
     machine = shrinking(lambda done: all_(done[j] for j in Job), exclusive=True)
-    assert "done[" not in gangproof.check(machine)["all_can_end"].trace.evidence.text()
+    assert "done[" not in str(gangproof.check(machine)["all_can_end"].trace.evidence.reasons)
 
 
 def test_the_picture_of_a_variation_has_its_variables_and_marks_those_that_the_property_reads():

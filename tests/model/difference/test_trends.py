@@ -242,7 +242,7 @@ def test_a_limit_is_never_no_worse(monkeypatch):
 def test_a_story_marks_the_change_from_the_old_spec():
     new = gangproof.vary(spark_queue.hasty_repair)
     new.add_guard("finish", lambda j: new.state.held[j] > 0)
-    story = difference(spark_queue.hasty_repair(), new)["promises_fit"].new.trace.story.text(80)
+    story = difference(spark_queue.hasty_repair(), new)["promises_fit"].new.trace.explained()
     assert "changed" not in story
     assert "without the change" not in story
 

@@ -510,7 +510,7 @@ def test_a_long_run_is_folded_and_loses_no_step(name):
     trace = gangproof.check(ring)[name].trace
     rows = [*trace.story.rows, *trace.story.loop]
     assert [step for row in rows for step in range(row.first, row.last + 1)] == list(range(1, len(trace) + 1))
-    assert len(trace.story.text().splitlines()) < 30
+    assert len(trace.explained().splitlines()) < 30
     assert rows[-1].first == len(trace)
 
 
