@@ -106,6 +106,14 @@ class Tracker:
             _check_size(states)
         return frozenset((state, self._expansion(state).violated_invariants) for state in states)
 
+    @functools.cached_property
+    def cells_by_name(self) -> dict[str, frozenset[int]]:
+        """For each name in ``masks``, the positions of its cells in an unpacked state. A set or a channel has many."""
+        bits = [field.mask << (_WORD_BITS * field.word) for field in self.layout.fields]
+        return {
+            name: frozenset(cell for cell, own in enumerate(bits) if own & mask) for name, mask in self.masks.items()
+        }
+
     def instances(self, patterns: Iterable[Pattern]) -> frozenset[int]:
         """Return the numbers of the action instances that match."""
         is_matching = self._step_matcher.fitting(patterns, self._naming.start, "step")

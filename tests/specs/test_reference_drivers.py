@@ -1,5 +1,6 @@
 """Each reference scheduler follows its spec as a user's would: through a driver, with drawn parameters."""
 
+import json
 from functools import partial
 
 import pytest
@@ -16,7 +17,7 @@ from specs.predicate_cache import Annotation, Constraint, First, Workload
 from specs.yunikorn.design import Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers
 from tests.helpers.samples import example_count
-from tests.helpers.specs.driving import covered, fuzz
+from tests.helpers.specs.driving import covered, fuzz, properties
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
@@ -204,6 +205,52 @@ def test_each_reference_driver_passes_with_draws(spec):
     result = gangproof.fuzz_driver(spec, "reference", draws=draws, inputs=300 * draws)
     assert result
     assert result.draws.sets >= draws - 2
+
+
+def beside_defaults(spec):
+    """Yield each change of one supported number by one, and each flip of one supported switch."""
+    for name, default in gangproof.machine(spec).parameters.items():
+        if name in DRIVERS[spec][1].parameters and type(default) in (bool, int):
+            for other in [not default] if type(default) is bool else [default + 1, default - 1]:
+                yield {name: other}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("spec", [spec for spec in DRIVERS if spec != "kueue"])  # its parameters are tuples
+def test_each_reference_driver_follows_its_spec_beside_the_defaults(spec):
+    tested = 0
+    for change in beside_defaults(spec):
+        if spec == "ray" and change.keys() & {"drains", "reconfigure"}:
+            change["errors"] = True  # these reach known faults of Ray, which end its loop
+        try:
+            ignored = properties(gangproof.machine(spec, **change))
+        except gangproof.UserError:  # the spec rejects the value
+            continue
+        result = gangproof.fuzz_driver(
+            spec, "reference", inputs=example_count(600, full=6000), ignore=ignored, **change
+        )
+        assert result.failure is None, f"{change}\n{result}"
+        tested += bool(result)
+    assert tested >= 5
+
+
+REFUSED_AND_GONE = [
+    ["loop", False], ["submit_job"], ["loop", False], ["launch_instance", "instance1"], ["loop", False],
+    ["start_ray", "instance1"], ["place_job", "instance1"], ["finish_job", "instance1"], ["loop", True],
+    ["submit_job"], ["place_job", "instance1"], ["refuse_drain", "instance1"], ["kill_ray", "instance1"],
+    ["forget_node", "instance1"], ["loop", False],
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("errors", [False, True])
+def test_an_input_that_makes_rays_loop_fail_is_sent_only_if_the_spec_has_errors(errors, tmp_path):
+    saved = tmp_path / "run.json"
+    saved.write_text(json.dumps({"gangproof": "driver-run/v1", "inputs": REFUSED_AND_GONE}))
+    result = gangproof.fuzz_driver("ray", "reference", instances=2, errors=errors, replay=saved)
+    if errors:
+        assert (result.outcome, result.covered["abort_loop"]) == ("passed", 1)
+    else:
+        assert "forget_node(instance1)" in result.reason
 
 
 @pytest.mark.parametrize(("spec", "parameters"), [("gang", {}), ("yunikorn", {"edition": "current"})])

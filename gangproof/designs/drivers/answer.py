@@ -20,7 +20,7 @@ from gangproof.output.text import NO_BREAK, counted
 from model.parameters.tuples import is_numeric
 from model.results.trace import Evidence, NamedState, Trace, show
 from model.results.trace_blocks import run_of
-from model.results.wording import format_values, listed
+from model.results.wording import format_values, listed, listed_briefly
 from specs._support.subjects import subject_of
 
 if TYPE_CHECKING:
@@ -89,10 +89,16 @@ def _headline(result: FuzzedDriver) -> str:
         return f"VIOLATED: {result.driver} has the flaw too. It violates {result.sought}{where} in this run."
     if result.failure:
         return f"VIOLATED{where} after {scope}: {result.failure.message}"
+    if result.played and result.played.unshown:
+        return f"UNKNOWN: {result.reason}."
     if result.played:
         return f"UNKNOWN: {result.reason}{where}. {_parting(result.played)}"
+    if result.reason and result.sought:
+        return f"UNKNOWN{where}: {result.reason}."
     if result.reason:
         return f"UNKNOWN: {result.reason}{where}. There was no violation in {scope}."
+    if not result.inputs and result.declined:
+        return f"VACUOUS: {result.driver} declined every input, so nothing was compared."
     if not result.inputs:
         return f"VACUOUS: no input of {result.driver} is possible at the start of {result.spec}."
     if result.missed_goal and (result.steps or result.observations):
@@ -107,7 +113,8 @@ def _headline(result: FuzzedDriver) -> str:
     allows = f" The spec allows {compared}." if compared else ""
     if result.sought:  # no step was urgent, and no other property was checked
         return f"PASSED: {result.driver} does not violate {result.sought} for {scope}{_sizes(result)}.{allows}"
-    return f"PASSED: {result.driver} follows {result.spec} for {scope}{_sizes(result)}.{allows}"
+    untested = f", but it declined every {listed_briefly(result.declined)}" if result.declined else ""
+    return f"PASSED: {result.driver} follows {result.spec} for {scope}{_sizes(result)}{untested}.{allows}"
 
 
 def _sizes(result: FuzzedDriver) -> str:
@@ -121,8 +128,6 @@ def _sizes(result: FuzzedDriver) -> str:
 
 
 def _parting(played: Played) -> str:
-    if played.is_silent:
-        return "The driver reported no step and no state, so nothing shows what the code did."
     if played.parting_step is not None:
         step = f"step {played.parting_step} of {played.steps}"
         return f"It parts from the counterexample at {step}, and does not take {played.parting_call}."
@@ -155,14 +160,14 @@ def _changes(before: NamedState, after: NamedState) -> str:
 
 
 def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
-    if result.changed and (result.draws or result.scopes):
+    if result.played and result.draws:
+        yield "No run showed it at the sizes of the counterexample."
+    elif result.changed and (result.draws or result.scopes):
         yield f"No run failed with the default {listed(list(result.changed))}."
     if result.draws and (unknown := [name for name in result.draws.implied if name in result.changed]):
         yield f"The driver does not take {listed(unknown)}. If its code has that number, give it as a parameter."
     if failure.first_repeated is not None:
         yield f"The code repeated the inputs from number {failure.first_repeated + 1} on in this way {ROUNDS} times."
-    if result.played and not (result.observations or failure.is_error_in_spec):
-        yield "The driver reports no state, so this assumes that each step has the same effect as in the spec."
     if not result.runs:
         yield "The driver failed before its first reply. Check that it and its scheduler are installed."
     often = f"These inputs failed in {failure.failed} of {counted(failure.attempts, 'replay')}."
@@ -175,13 +180,15 @@ def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
 
 
 def _notes_on_parting(result: FuzzedDriver, played: Played) -> Iterator[str]:
-    if played.is_silent:
-        yield "Let the driver report the cells that the property reads, in observed()."
+    if played.unshown:
+        yield "Right code can take the same steps as the spec, and write other values. Only its state shows which."
         return
     yield (
         f"This is no proof that the code lacks the flaw. It got {counted(result.inputs, 'input')} in "
         f"{counted(result.runs, 'run')}, first near the counterexample and then at random."
     )
+    if result.draws and result.draws.sets:
+        yield f"These are {_sizes(result).removeprefix(', ')}."
     if played.other_failure:
         if played.parting_step is not None:
             yield f"Some runs ended early, because they failed in another way: {played.other_failure}"

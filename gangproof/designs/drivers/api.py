@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
@@ -12,15 +12,17 @@ from typing import Any, Final
 from gangproof.designs.drivers import playing
 from gangproof.designs.drivers.awareness import check_receives
 from gangproof.designs.drivers.counterexamples import Counterexample, Replayable, at_stored_set, to_replay
-from gangproof.designs.drivers.drawing import Drawing, Shares, default_inputs, shares_of
+from gangproof.designs.drivers.declined import kind_text
+from gangproof.designs.drivers.drawing import Drawing, Shares, default_inputs, shares_for_a_flaw, shares_of
 from gangproof.designs.drivers.failures import Failure, Saved
-from gangproof.designs.drivers.flaws import Flaw
+from gangproof.designs.drivers.flaws import Flaw, other_properties, unshown_reason
 from gangproof.designs.drivers.reference import REFERENCE
 from gangproof.designs.drivers.reference.scopes import scopes_of
 from gangproof.designs.drivers.replaying import replayed
 from gangproof.designs.drivers.result import FuzzedDriver, Played
 from gangproof.designs.drivers.runs import Kind
 from gangproof.designs.drivers.search import Search
+from gangproof.designs.drivers.sets import Sets
 from gangproof.designs.drivers.shrinking import Shrinker
 from gangproof.designs.drivers.subject import Subject
 from gangproof.designs.drivers.untaken import reasons
@@ -74,11 +76,12 @@ def fuzz_driver(
 
     ``driver`` is a class, ``FILE.py:NAME``, ``exec:COMMAND``, or ``reference`` for the reference scheduler of a
     bundled spec, which gets half as many inputs again in further scopes, unless you give a parameter.
-    The default is 30,000 ``inputs``. Unless you give a number of the spec, half of them go to drawn sets of sizes and
+    The default is 30,000 ``inputs``. Unless you give a number of the spec, most of them go to drawn sets of sizes and
     values. ``draws`` asks for that many sets, and 0 for none. ``ignore`` leaves out properties of the spec.
 
     ``output`` receives the shortest failing run, and ``replay`` repeats one at least 30 times. ``replay`` may also be a
     result of `check` or `diff`, or a file with its trace. The answer then says if the code violates the same property.
+    That needs the cells that the property reads, in the driver's ``observed()``.
     """
     deadline = Deadline(time_limit)
     refuse_parameters(spec, parameters)
@@ -95,7 +98,9 @@ def fuzz_driver(
     if driver == REFERENCE:
         spec, scopes = scopes_of(spec, stored.parameters if stored else {})
     chosen = current_machine(spec)
-    built = at_stored_set(spec, stored) if stored else chosen
+    given_names = tuple(spec.values) if isinstance(spec, Instance) else ()
+    first_set = at_stored_set(spec, stored) if stored else spec
+    built = machine(first_set) if stored else chosen
     check_properties(built, names_of(ignore))
     check_outputs((output, OutputKind.DRIVER_RUN), taken=[replay if isinstance(replay, str | Path) else None])
 
@@ -104,7 +109,6 @@ def fuzz_driver(
         playing.check_playable(built, stored)
         if stored.violated in ignored:
             raise UsageError(f"`ignore` has {stored.violated}, which is the property of the counterexample")
-        ignored = set(playing.other_properties(built, stored.violated))
     subject = Subject(
         driver, built, options=options or {}, ignored=ignored, seed=seed, deadline=deadline, progress=progress
     )
@@ -115,7 +119,8 @@ def fuzz_driver(
         if isinstance(stored, Saved):
             test.replay(stored)
         elif isinstance(stored, Counterexample):
-            test.play(stored, inputs or playing.DEFAULT_INPUTS)
+            usual = playing.DEFAULT_INPUTS if draws == 0 else 2 * playing.DEFAULT_INPUTS
+            test.play(stored, first_set, given_names, shares_for_a_flaw(inputs or usual, draws))
         else:
             test.explore(spec, scopes, inputs or default_inputs(draws), draws)
     result = test.finished()
@@ -150,13 +155,18 @@ class _Test:
         try:
             self._generate(first, shares.first, is_final=not shares.sets)
             if shares.sets and self._has_passed:
-                drawn = self._draw(first, instance_for(spec, "`draws`"), shares)
+                instance = instance_for(spec, "`draws`")
+                sets = Sets(instance, first.words.inputs, instance.values)
+                drawn = self._draw(Drawing(self._subject, first, sets), shares)
                 if self._has_passed:
                     self._generate(first, inputs - drawn, is_final=True)
             if scopes and (share := inputs // (2 * len(scopes))) >= _LEAST_IN_SCOPE:
                 self._test_scopes(scopes, share)
         except BudgetSpent as spent:
             self._update(reason=str(spent))
+        everywhere = self._subject.counts.acceptance
+        declined = (kind for kind in first.counts.acceptance.never_applied() if not everywhere.has_applied(kind))
+        self._update(declined=tuple(map(kind_text, declined)))
 
     def replay(self, saved: Saved) -> None:
         """Send the inputs of a saved run."""
@@ -170,18 +180,33 @@ class _Test:
             failure=replays.failure, reason=replays.reason, replays=replays.attempts, is_obsolete=replays.is_obsolete
         )
 
-    def play(self, counterexample: Counterexample, inputs: int) -> None:
-        """Look for a run of the code that violates the same property."""
-        name = counterexample.violated
-        self._update(sought=name, unchecked=playing.other_properties(self._subject.machine, name))
+    def play(self, counterexample: Counterexample, spec: Spec, given_names: Collection[str], shares: Shares) -> None:
+        """Look for a run of the code that violates the same property: at the set of ``spec``, and then near it."""
+        name = self._subject.sought = counterexample.violated
+        self._update(sought=name, unchecked=other_properties(self._subject.machine, name))
         try:
-            search = self._subject.first_search()
+            first = self._subject.first_search()
         except PolicyError as error:
             played = Played(len(counterexample.steps), other_failure=str(error))
             self._update(played=played, reason="the driver failed before its first reply")
             return
-        played, failure, reason = playing.play(search, counterexample, inputs)
+        played, failure, reason = playing.play(first, counterexample, shares.first)
         self._update(played=played, failure=failure, reason=reason)
+        # Other sizes would not help a driver that reports too little, or code that fails in another way.
+        if failure or played.unshown or played.other_failure or not shares.sets or self._subject.is_late():
+            return
+        sets = Sets(instance_for(spec, "`draws`"), first.words.inputs, given_names)
+        try:
+            drawing = Drawing(self._subject, first, sets, counterexample)
+            self._draw(drawing, shares)
+        except BudgetSpent as spent:
+            self._update(reason=f"{spent}, and {reason}")
+            return
+        if self._result.failure:
+            self._update(played=Played(played.steps), reason="")
+        elif drawing.unshown:
+            run = drawing.unshown[0]
+            self._update(played=Played(played.steps, unshown=tuple(run.unshown)), reason=unshown_reason(run))
 
     def finished(self) -> FuzzedDriver:
         """Add the counts."""
@@ -193,7 +218,8 @@ class _Test:
         }
         if not (result.failure or result.is_replay or result.played):
             never = [name for name, count in covered.items() if not count]
-            self._update(untaken=reasons(result.machine, never, counts.declined, counts.inputs, self._subject.is_late))
+            declined = counts.acceptance.declined_actions
+            self._update(untaken=reasons(result.machine, never, declined, counts.inputs, self._subject.is_late))
         return replace(
             self._result,
             runs=counts.runs,
@@ -234,9 +260,8 @@ class _Test:
         elif shortfall := search.goals.shortfall():
             self._update(missed_goal=shortfall.goal, missed_action=shortfall.action)
 
-    def _draw(self, first: Search, instance: Instance, shares: Shares) -> int:
+    def _draw(self, drawing: Drawing, shares: Shares) -> int:
         """Test the drawn sets, and return the number of inputs that they have used."""
-        drawing = Drawing(self._subject, first, instance)
         try:
             found = drawing.test(shares)
         finally:

@@ -145,7 +145,7 @@ def check_receives(subject: Subject, instance: Instance) -> None:
     if not numbers or (signature := subject.signature()).receives_all:
         return
     for name, value in numbers.items():
-        if name not in signature.named and name not in Sets(instance, ()).shape.sizes:
+        if name not in signature.named and name not in Sets(instance, (), ()).shape.sizes:
             raise FileError(
                 f"the run to replay has {assignment(name, value)}, but the driver does not take {name}; "
                 "if its code has that value, give it as a parameter"

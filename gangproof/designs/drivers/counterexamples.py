@@ -53,8 +53,8 @@ def to_replay(source: Replayable, unplayable: Collection[str]) -> Saved | Counte
     return min(found, key=lambda counterexample: counterexample.violated in unplayable)
 
 
-def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Machine:
-    """Build ``spec`` with the stored parameters that the user has not given. Raises FileError if they do not fit."""
+def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Spec:
+    """Return ``spec`` with the stored parameters that the user has not given. Raises FileError if they do not fit."""
     # An edition brings other parameters and defaults, so one round may not be enough.
     for _ in range(2):
         if isinstance(spec, Instance) and (other := _differing(spec.machine, stored, but=spec.values)):
@@ -67,7 +67,7 @@ def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Machine:
     # A counterexample may be played with another switch, such as that of a repair.
     if isinstance(stored, Saved) and (other := _differing(built, stored, but=())):
         raise FileError(f"the saved run of {stored.spec} has {format_values(other)}; give the same parameters, or none")
-    return built
+    return spec
 
 
 def _differing(built: Machine, stored: Saved | Counterexample, but: Collection[str]) -> dict[str, Any]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 
+from gangproof.designs.drivers.declined import Acceptance
 from gangproof.designs.drivers.runs import Run
 
 
@@ -17,8 +18,7 @@ class Counts:
     steps: int = 0
     observations: int = 0
     covered: Counter[str] = field(default_factory=Counter)
-    declined: set[object] = field(default_factory=set)
-    """The names of the inputs that the driver has declined."""
+    acceptance: Acceptance = field(default_factory=Acceptance)
     has_urgent: bool = False
     outgrown: int = 0
     """The runs that needed more elements than the spec has."""
@@ -32,7 +32,7 @@ class Counts:
         self.steps += sum(len(exchange.steps) for exchange in run.exchanges)
         self.observations += run.evidence.observations
         self.covered.update(run.evidence.covered)
-        self.declined |= run.evidence.declined
+        self.acceptance.include(run.evidence.acceptance)
         self.has_urgent |= run.evidence.has_urgent
         self.outgrown += bool(run.missing_element)
         self.lacking = self.lacking or run.missing_element
@@ -44,7 +44,7 @@ class Counts:
         self.steps += other.steps
         self.observations += other.observations
         self.covered.update(other.covered)
-        self.declined |= other.declined
+        self.acceptance.include(other.acceptance)
         self.has_urgent |= other.has_urgent
         self.outgrown += other.outgrown
         self.lacking = self.lacking or other.lacking

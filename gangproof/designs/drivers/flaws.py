@@ -3,6 +3,8 @@
 A run notices a broken invariant by itself. A deadlock or a starving gang is a claim about the future, so the code must
 show that it stays that way. Once the spec's state is stuck, or has come round in a fair loop, the code gets the same
 inputs many more times. A scheduler that has a timeout which the spec lacks then moves on, and is not blamed.
+
+Either way, the violation is one in the spec's state. `unshown` decides whether the code's state has it too.
 """
 
 from __future__ import annotations
@@ -13,10 +15,13 @@ from typing import Final
 
 from gangproof.designs.drivers.goals import Goals
 from gangproof.designs.drivers.runs import Ending, Kind, Run
+from gangproof.designs.drivers.unshown import unshown_cells
 from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.tracking import Candidates
-from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
+from model.language import Machine
+from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, NO_FAULT
 from model.results.trace import Trace
+from model.results.wording import listed_briefly
 from model.semantics.liveness import demands, refutes
 from reference.external.drivers import Call
 
@@ -49,7 +54,26 @@ class Flaw:
         """Whether the run has failed with this flaw, and not in another way."""
         return run.is_error_in_spec if self.name in NO_FAULT else run.fault == (Kind.PROPERTY, self.name)
 
-    def end_if_endless(self, run: Run) -> None:
+    def judge(self, run: Run) -> None:
+        """After an input, end the run if it has this flaw for ever, and doubt a violation that it has not shown."""
+        if not run.kind:
+            self._end_if_endless(run)
+        if run.fault == (Kind.PROPERTY, self.name):
+            unshown = min(self._unshown_at_each_observation(run), key=len)
+            if unshown:
+                run.doubt(unshown)
+
+    def _unshown_at_each_observation(self, run: Run) -> Iterator[list[str]]:
+        """A driver may report cells between the steps of a reply, and a later step may end the violation."""
+        if run.ending:
+            yield unshown_cells(self._words, self.name, run.records, run.ending.trace)
+            return
+        log = run.whole_log
+        for length in range(len(run.records), len(log) + 1):
+            if length == len(log) or log[length - 1].state:
+                yield unshown_cells(self._words, self.name, log[:length])
+
+    def _end_if_endless(self, run: Run) -> None:
         """Make the run fail if it has reached a deadlock or a loop that violates the property, and stays there."""
         if self.name == DEADLOCK_FREE:
             if all(self._is_deadlock(state) for state, _ in run.candidates):
@@ -127,3 +151,16 @@ class Flaw:
                 return False
         is_same_way = set(run.evidence.visited[visits:]) <= set(run.evidence.visited[:visits])
         return not run.kind and not run.missing_element and run.candidates == before and is_same_way
+
+
+def unshown_reason(run: Run) -> str:
+    """Say why a run of the kind UNSHOWN does not accuse the code, and what would."""
+    return (
+        f"the code's steps violate {run.detail} in the spec, but that rests on state which the driver does not report. "
+        f"Report {listed_briefly(run.unshown)} in observed()"
+    )
+
+
+def other_properties(machine: Machine, name: str) -> tuple[str, ...]:
+    """Return all but ``name``. A flaw often breaks several, and the first would end the run."""
+    return tuple(other for other in (*(claim.name for claim in machine.properties), *BUILT_IN) if other != name)

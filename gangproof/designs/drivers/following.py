@@ -16,7 +16,7 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Final, NamedTuple, TypeAlias
 
-from gangproof.designs.drivers.runs import Exchange, Run
+from gangproof.designs.drivers.runs import Exchange, Kind, Run
 from gangproof.designs.drivers.search import Search
 from gangproof.designs.drivers.vocabulary import ANY, argument_text
 from reference.external.drivers import Call
@@ -112,7 +112,7 @@ class Follower:
     def _note(self, run: Run, match: _Match, has_strayed: bool) -> None:
         if not has_strayed and match.distance < self._closest.distance:
             self._closest = match
-            self.obstacle = run if run.kind else None
+            self.obstacle = None if run.kind in (None, Kind.UNSHOWN) else run
 
     def _extend(self, run: Run, match: _Match, *, has_strayed: bool) -> None:
         place = run.candidates, tuple(run.offers), match.missing

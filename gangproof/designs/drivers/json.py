@@ -38,19 +38,21 @@ _DRAWS = View(
 _PLAYED = View(
     "DriverPlayed",
     """A counterexample of so many steps was played. parting_step is the number of the first that the code left out.
-    other_failure describes a run that failed without violating the property.""",
-    "steps parting_step parting_call other_failure",
+    other_failure describes a run that failed without violating the property. If the code's steps violate it in the
+    spec, but perhaps not in the code, unshown has the cells that the driver must report.""",
+    "steps parting_step parting_call other_failure unshown",
 )
 FUZZ_DRIVER = View(
     "FuzzDriverAnswer",
     """A driver against a spec. outcome is passed, violated, vacuous, or unknown with a reason. steps counts those of
     the scheduler, and covered those of each action. outgrown counts the runs that needed more elements than the spec
     has, and replays how often a saved run was sent. untaken has the reason for each action that was never taken.
+    declined has the inputs that the driver never applied, with * for any argument.
     If the scheduler kept stopping short of a goal, missed_goal is its property and missed_action a step toward it.
     scopes has the further parameters with which a reference scheduler was tested. The counts are for all sets, and
     parameters is the first set or the one that did not pass. sought is the property of a played counterexample.""",
     "spec parameters driver outcome reason seed runs inputs steps observations covered unobserved file seconds"
-    " outgrown replays untaken missed_goal missed_action scopes sought",
+    " outgrown replays untaken declined missed_goal missed_action scopes sought",
     draws=At("draws", _DRAWS),
     played=At("played", _PLAYED),
     failure=At("failure", _FAILURE),

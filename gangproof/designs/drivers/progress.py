@@ -142,7 +142,7 @@ class Progress:
 
     def _blocked_ways(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
         """Yield ways through or to an input that never became possible, or any if the scheduler took no step."""
-        blocked = set(self._words.inputs) - taken - self._counts.declined
+        blocked = set(self._words.inputs) - taken - self._counts.acceptance.declined_actions
         is_inert = taken.isdisjoint(self._own) and not self._counts.has_urgent
         if not blocked and not is_inert:
             return

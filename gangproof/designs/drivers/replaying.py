@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from gangproof.designs.drivers.failures import Failure, Saved, explained
+from gangproof.designs.drivers.flaws import unshown_reason
 from gangproof.designs.drivers.runs import Kind, Run
 from gangproof.designs.drivers.search import Search
 from gangproof.designs.drivers.vocabulary import call_text
@@ -52,6 +53,9 @@ def replayed(search: Search, saved: Saved) -> Replays:
     try:
         while found.attempts < needed * (_ATTEMPTS_PER_REPLAY if found.passed and not found.failed else 1):
             run = _attempt(search, saved, found)
+            if run.kind is Kind.UNSHOWN and not found.failed:
+                found.reason = unshown_reason(run)
+                break
             if run.kind is Kind.TIMEOUT or found.passed == needed:
                 break
     except BudgetSpent as spent:
@@ -74,6 +78,8 @@ def _attempt(search: Search, saved: Saved, found: Replays) -> Run:
         run = search.play(saved.seed, lambda _: saved.inputs, is_fresh=True)
     found.attempts += 1
     found.shown = found.shown or run
+    if run.kind is Kind.UNSHOWN:
+        return run
     if run.kind:
         if not found.failed:
             found.shown = run

@@ -30,7 +30,8 @@ class DrawnSets:
     uniform: tuple[str, ...]
     """The parameters that had one number for all elements, because the driver fails with a list."""
     skipped: int
-    """The sets that the driver refused, or at which the spec has an error or could be in too many states."""
+    """The sets that the driver refused, or at which it always declined a further input, or at which the spec has an
+    error or could be in too many states."""
     why_skipped: str
 
 
@@ -44,8 +45,8 @@ class Played:
     parting_call: str = ""
     other_failure: str = ""
     """How a run failed that did not show the violation."""
-    is_silent: bool = False
-    """Whether the spec reached the violation before the driver had reported anything."""
+    unshown: tuple[str, ...] = ()
+    """If the code's steps violate the property in the spec, the cells without which that says nothing of the code."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -84,6 +85,8 @@ class FuzzedDriver(Answer):
     """How often a saved run was sent. The other counts are those of one of these runs."""
     untaken: Mapping[str, Untaken] = field(default_factory=dict)
     """For each action that a test without a failure never took: ``impossible``, ``declined`` or ``not_reached``."""
+    declined: tuple[str, ...] = ()
+    """The inputs that the driver always declined, such as ``timeout`` or ``submit(app3)``. No pass covers them."""
     missed_goal: str = ""
     """A property whose goal no run reached, because the scheduler kept stopping short of it."""
     missed_action: str = ""

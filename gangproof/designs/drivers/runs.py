@@ -16,6 +16,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from gangproof.designs.drivers.declined import Acceptance
 from gangproof.designs.drivers.growth import SpecTooSmall
 from gangproof.designs.drivers.vocabulary import DISABLED, Vocabulary
 from model.conform import Record
@@ -36,6 +37,8 @@ class Kind(enum.Enum):
     VALUE = "value out of range"
     CRASH = "crash"
     TIMEOUT = "timeout"
+    UNSHOWN = "unshown violation"
+    """The spec's run violates the property that is sought, but perhaps only in the spec. No answer has this kind."""
 
     @classmethod
     def of(cls, error: PolicyError) -> Kind:
@@ -65,8 +68,7 @@ class Evidence:
 
     covered: Counter[str] = field(default_factory=Counter)
     """How often each action was taken."""
-    declined: set[object] = field(default_factory=set)
-    """The names of the inputs that the driver could not apply."""
+    acceptance: Acceptance = field(default_factory=Acceptance)
     observations: int = 0
     """How often the driver reported cells of the state after an input."""
     has_urgent: bool = False
@@ -138,6 +140,10 @@ class Run:
         self.detail = ""
         """The step, property or error of a failure."""
         self.ending: Ending | None = None
+        self.whole_log: list[Record] = []
+        """If ``records`` were cut at a violation, they and the rest of that reply."""
+        self.unshown: list[str] = []
+        """For `Kind.UNSHOWN`, the cells that the driver would have to report."""
         self.missing_element = ""
         """The element that the scheduler created and the spec lacks, in words. That is no failure."""
 
@@ -181,6 +187,11 @@ class Run:
         self.ending = ending
         self._fail(Kind.PROPERTY, violated)
 
+    def doubt(self, unshown: list[str]) -> None:
+        """Take back the violation, because it rests on these cells."""
+        self.kind = Kind.UNSHOWN
+        self.unshown = unshown
+
     @contextmanager
     def _ending_on_error(self) -> Iterator[None]:
         try:
@@ -198,6 +209,7 @@ class Run:
             self._end_at(self._unconfirmed)
 
     def _end_at(self, violation: _Violation) -> None:
+        self.whole_log = self.records[:-1] if self.kind else self.records[:]  # without a step that is an error
         del self.records[violation.records :]
         if self.exchanges:
             del self.exchanges[-1].steps[violation.steps :]
@@ -228,10 +240,10 @@ class Run:
         if reply.declined:
             self.exchanges.pop()
             self.offers.remove(call)
-            if is_action:
-                self.evidence.declined.add(call[0])
+            self.evidence.acceptance.declined[call] += 1
             return
 
+        self.evidence.acceptance.applied.add(call)
         self.pauses.append(len(self.evidence.visited) - 1)
         if is_action:
             self._judge_step(call, at_once=True)

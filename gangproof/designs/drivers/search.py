@@ -113,8 +113,8 @@ class Search:
                     break
 
     def _has_failed(self, run: Run) -> bool:
-        if self.flaw and not run.kind:
-            self.flaw.end_if_endless(run)
+        if self.flaw:
+            self.flaw.judge(run)
         return run.kind is not None
 
     def _repeats(self, failure: Run, *, is_fresh: bool) -> Iterator[bool]:
@@ -123,7 +123,7 @@ class Search:
 
     def _is_leftover(self, failure: Run) -> bool:
         """Whether it fails always in the used process, and never in a new one. A failure by chance is still one."""
-        if self.is_isolated or failure.kind is Kind.TIMEOUT:
+        if self.is_isolated or failure.kind in (Kind.TIMEOUT, Kind.UNSHOWN):
             return False
         with suppress(BudgetSpent):
             return not any(self._repeats(failure, is_fresh=True)) and all(self._repeats(failure, is_fresh=False))

@@ -84,7 +84,7 @@ class Shrinker:
         while self.attempts < (_FIRST_ATTEMPTS if self.failed == self.attempts else _ATTEMPTS):
             run = self.search.play(self.best.seed, lambda _: inputs, is_fresh=True)
             self.attempts += 1
-            self.failed += run.kind is not None
+            self.failed += run.kind not in (None, Kind.UNSHOWN)
             if run.kind is Kind.TIMEOUT:
                 return
 

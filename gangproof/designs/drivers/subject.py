@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import closing, contextmanager
 
 from gangproof.designs.drivers.counts import Counts
+from gangproof.designs.drivers.flaws import Flaw, other_properties
 from gangproof.designs.drivers.reference import REFERENCE, reference_driver, supported_parameters
 from gangproof.designs.drivers.search import Search
 from gangproof.designs.drivers.vocabulary import Vocabulary
@@ -41,6 +42,8 @@ class Subject:
         self.is_reference = driver == REFERENCE
         self.seed = seed
         self.deadline = deadline
+        self.sought = ""
+        """If it is set, each search looks only for the flaw of this property."""
         self._options = options
         self._ignored = ignored
         self._progress = progress
@@ -90,7 +93,13 @@ class Subject:
         """Judge the driver as ``search`` does, but give it the values in ``told``. Its runs are not counted."""
         with closing(self._connection.fresh({**search.words.machine.parameters, **told})) as connection:
             yield Search(
-                search.words, connection, self.seed, self._check_time, lambda _: None, is_isolated=search.is_isolated
+                search.words,
+                connection,
+                self.seed,
+                self._check_time,
+                show_progress=lambda _: None,
+                flaw=search.flaw,
+                is_isolated=search.is_isolated,
             )
 
     def _connect(self, machine: Machine) -> Connection:
@@ -105,10 +114,13 @@ class Subject:
             return self._first_reply
 
     def _words(self, machine: Machine, first: Reply, unchecked: Collection[str]) -> Vocabulary:
+        if self.sought:
+            return Vocabulary(machine, self.name, first, other_properties(machine, self.sought))
         return Vocabulary(machine, self.name, first, {*self._ignored, *unchecked})
 
     def _search(self, words: Vocabulary, connection: Connection) -> Search:
         search = Search(words, connection, self.seed, self._check_time, self._show_progress)
+        search.flaw = Flaw(words, self.sought) if self.sought else None
         self._counts.append(search.counts)
         return search
 

@@ -80,6 +80,9 @@ class RayDriver:
         return self._loop(PAUSE_MS, idle=False)
 
     def _is_bound(self, name: str, rows: tuple[str, ...]) -> bool:
+        if name == "forget_node" and "abort_loop" not in self._actions:
+            # Ray's loop fails if a node has refused a drain and is gone. The spec has such errors only with `errors`.
+            return self.world.shown_orders()[f"order[{rows[0]}]"] != "FAILED"
         if name == "fail_launch":
             return len(self._requested()) == 1 and not self.world.waits_for_another(*rows)
         return name != "launch_instance" or len({*self._requested().values()}) == 1
@@ -91,6 +94,8 @@ class RayDriver:
         done = self.world.loop(pause_ms, idle=None if idle else ())
         self._has_looped = True
         steps = [self._step(change, tries, launched) for change in done.changes]
+        if done.error and "abort_loop" not in self._actions:
+            raise RuntimeError(f"Ray's loop fails, which the spec allows only with errors=true: {done.error}")
         if done.error:
             return [("begin_loop",), *steps, ("abort_loop",)]
         return [("begin_loop",), *self._with_due_steps(steps, is_late=pause_ms == JUMP_MS, idle=idle)]

@@ -7,7 +7,7 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from model.language import Machine, require
+from model.language import Machine, Sort, after, all_, count_, require
 from tests.helpers.gangproof.quota import Right, quota_spec
 
 pytestmark = pytest.mark.extended
@@ -20,6 +20,9 @@ def folder(tmp_path, monkeypatch):
 
 class Flawed(Right):
     counted = ("RUNNING",)
+
+    def observed(self):
+        return {f"phase[{gang}]": phase for gang, phase in self.phase.items()}
 
 
 @pytest.fixture(scope="module")
@@ -194,7 +197,7 @@ def test_a_property_that_no_run_violates_is_passed_over_or_refused(capsys):
     Path("change.json").write_text(capsys.readouterr().out)
     change = gangproof.diff(recoverable, recoverable, new_parameters={"retries": False})
     for replay in ("change.json", change):
-        result = play(Failing, replay, recoverable, options={"failures": 1})
+        result = play(ShowsFailures, replay, recoverable, options={"failures": 1})
         assert (result.outcome, result.sought) == ("violated", "never_gives_up")
     assert run(["check", spec, "--property=tries", "--trace=witness.json", "--trace-format=itf"]) == 0
     with pytest.raises(gangproof.UserError, match="tries"):
@@ -212,6 +215,18 @@ class Failing:
         return [("fail" if self.left >= 0 else "succeed",)]
 
 
+class ShowsFailures(Failing):
+    state = 0
+
+    def perform(self, action):
+        steps = super().perform(action)
+        self.state = 2 if steps == [("fail",)] else 3
+        return steps
+
+    def observed(self):
+        return {"state": self.state}
+
+
 @pytest.mark.parametrize(("failures", "outcome"), [(10**6, "violated"), (20, "unknown"), (0, "unknown")])
 def test_a_loop_counts_only_if_the_code_stays_in_it(failures, outcome):
     result = play(
@@ -225,7 +240,7 @@ def test_a_loop_counts_only_if_the_code_stays_in_it(failures, outcome):
 
 @pytest.mark.parametrize(("has_timeout", "outcome"), [(False, "violated"), (True, "unknown")])
 def test_a_deadlock_counts_only_if_no_event_ends_it(has_timeout, outcome):
-    class Ticking(Failing):
+    class Ticking(ShowsFailures):
         events = (("tick",),)
         waited = 0
 
@@ -297,17 +312,157 @@ def test_a_flawed_effect_counts_only_if_the_code_has_it(is_event, leaks, outcome
     assert leaks or "is_held is false in the scheduler" in result.played.other_failure
 
 
-def test_a_violation_counts_although_the_same_reply_ends_it():
-    sweeping = type("Sweeping", (Silent,), {"perform": lambda _, action: [("sweep",)] if action == "cancel" else []})
-    result = play(sweeping, gangproof.check(leaking), leaking)
-    assert [step.action for step in result.failure.trace.steps] == ["start", "cancel"]
-    assert "reports no state" in str(result)
+@pytest.mark.parametrize(("between", "outcome"), [([{"is_held": True}], "violated"), ([], "unknown")])
+def test_a_violation_that_the_same_reply_ends_counts_if_the_driver_shows_it(between, outcome):
+    class Sweeping(Silent):
+        is_held = False
+
+        def perform(self, action):
+            self.is_held = action == "start"
+            return [*between, ("sweep",)] if action == "cancel" else []
+
+        def observed(self):
+            return {"is_held": self.is_held}
+
+    result = play(Sweeping, gangproof.check(leaking), leaking)
+    assert result.outcome == outcome
+    assert not between or [step.action for step in result.failure.trace.steps] == ["start", "cancel"]
 
 
 def test_a_driver_that_reports_nothing_is_not_said_to_have_the_flaw():
     result = play(Silent, gangproof.check(leaking), leaking)
+    assert (result.outcome, result.played.unshown) == ("unknown", ("is_held",))
+    assert "observed()" in str(result)
+
+
+class Job(Sort):
+    pass
+
+
+def forgetful(slip: str) -> Machine:
+    """``cancel`` gets the write wrong that ``slip`` names. Right code takes the same steps."""
+    m = Machine("forgetful")
+    m.sort(Job, 2)
+    phase = m.variable("phase", Job, range(4), init=0)
+    slots = m.variable("slots", (Job, Job), bool, init=False)
+    usage = m.scalar("usage", range(5), init=0)
+    is_locked = m.scalar("is_locked", bool, init=False)
+    has_ended = m.variable("has_ended", Job, bool, init=False)
+
+    @m.action
+    def submit(j: Job):
+        require(phase[j] == 0, ~is_locked)
+        phase[j] = 1
+        usage.next += 1
+        is_locked.next = True
+        for k in Job:
+            slots[j, k] = True
+
+    @m.action
+    def cancel(j: Job):
+        require(phase[j] == 1)
+        phase[j] = 3 if slip == "phase" else 2
+        usage.next -= int(slip != "usage")
+        is_locked.next = slip == "is_locked"
+        has_ended[j] = slip != "has_ended"
+        for k in Job:
+            slots[j, k] = slip == "slots"
+
+    @m.always
+    def usage_is_exact():
+        return usage == count_(phase[j] == 1 for j in Job)
+
+    @m.always
+    def only_running_jobs_hold_slots():
+        return all_((phase[j] == 1) | ~slots[j, k] for j in Job for k in Job)
+
+    @m.step
+    def no_job_gets_lost():
+        return all_(after(phase[j]) != 3 for j in Job)
+
+    @m.eventually(fairness=[m.progress()])
+    def all_end():
+        return all_(has_ended[j] for j in Job)
+
+    @m.terminal
+    def over():
+        return all_(phase[j] >= 2 for j in Job)
+
+    return m
+
+
+class Cancelling:
+    """It cancels each job at once, has the slip ``own``, and reports the variables whose names are in ``shows``."""
+
+    inputs = ("submit",)
+
+    def __init__(self, own, shows):
+        self.own, self.shows = own, shows
+        self.cells = {"usage": 0, "is_locked": False}
+
+    def perform(self, _, job):
+        self.cells["usage"] += self.own == "usage"
+        self.cells["is_locked"] = self.own == "is_locked"
+        self.cells[f"phase[{job}]"] = 3 if self.own == "phase" else 2
+        self.cells[f"has_ended[{job}]"] = self.own != "has_ended"
+        self.cells |= {f"slots[{job}, {other}]": self.own == "slots" for other in ("job1", "job2")}
+        return [("cancel", job)]
+
+    def observed(self):
+        return {cell: value for cell, value in self.cells.items() if cell.partition("[")[0] in self.shows}
+
+
+SLIPS = {
+    "usage": "usage_is_exact",
+    "slots": "only_running_jobs_hold_slots",
+    "phase": "no_job_gets_lost",
+    "is_locked": "deadlock_free",
+    "has_ended": "all_end",
+}
+
+
+@pytest.mark.parametrize("slip", SLIPS)
+def test_a_flawed_write_is_the_codes_only_if_the_driver_shows_that_write(slip):
+    spec = forgetful(slip)
+    violation = gangproof.check(spec)[SLIPS[slip]]
+
+    def played(own, shows):
+        return play(Cancelling, violation, spec, options={"own": own, "shows": shows})
+
+    for shows in ([], [name for name in SLIPS if name != slip]):
+        right = played("none", shows)
+        assert right.outcome == "unknown"
+        assert any(cell.startswith(slip) for cell in right.played.unshown)
+    assert played("none", list(SLIPS)).outcome == "unknown"
+    assert played(slip, [slip, "phase"]).outcome == "violated"
+
+
+def test_a_saved_run_of_a_flaw_accuses_no_driver_that_hides_the_write():
+    spec = forgetful("usage")
+    leaky = {"own": "usage", "shows": ["usage"]}
+    assert play(Cancelling, gangproof.check(spec), spec, options=leaky, output="run.json").failure
+    result = gangproof.fuzz_driver(spec, Cancelling, replay="run.json", options={"own": "none", "shows": []})
     assert result.outcome == "unknown"
     assert "observed()" in str(result)
+
+
+def test_code_whose_flaw_needs_one_more_gang_has_it_too(flaw):
+    class CountsOneLaunch(Flawed):
+        """It counts only the first gang that is launching."""
+
+        def perform(self, action, gang):
+            self.phase[gang] = {"submit": "WAITING", "pods_up": "RUNNING", "finish": "DONE"}[action]
+            for name in [name for name, phase in self.phase.items() if phase == "WAITING"]:
+                running = [other for other, phase in self.phase.items() if phase == "RUNNING"]
+                launching = [other for other, phase in self.phase.items() if phase == "LAUNCHING"]
+                if self.fits(self.size[other] for other in (name, *running, *launching[:1])):
+                    self.phase[name] = "LAUNCHING"
+                    yield "admit", name
+
+    assert gangproof.fuzz_driver(quota_spec, CountsOneLaunch, replay=flaw, draws=0, inputs=400).outcome == "unknown"
+    result = gangproof.fuzz_driver(quota_spec, CountsOneLaunch, replay=flaw, inputs=6000, output="run.json")
+    assert (result.outcome, result.parameters["gangs"]) == ("violated", 3)
+    assert gangproof.fuzz_driver(quota_spec, CountsOneLaunch, replay="run.json").outcome == "violated"
 
 
 def test_the_saved_run_of_a_flaw_passes_only_for_its_property():

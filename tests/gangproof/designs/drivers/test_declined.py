@@ -1,0 +1,50 @@
+"""A pass claims no size and no input that the driver has always declined."""
+
+import pytest
+
+import gangproof
+from tests.helpers.gangproof.quota import Right, quota_spec
+
+pytestmark = pytest.mark.extended
+
+
+def declining(declines):
+    class Rig(Right):
+        def perform(self, action, gang):
+            return NotImplemented if declines(self, action, gang) else list(super().perform(action, gang))
+
+    return Rig
+
+
+def headline(result):
+    return " ".join(str(result).partition("\n\n")[0].split())
+
+
+@pytest.mark.parametrize("action", ["submit", "finish"])
+def test_a_size_with_an_input_that_is_always_declined_is_not_covered(action):
+    rig = declining(lambda _, name, gang: name == action and gang not in ("gang1", "gang2"))
+    result = gangproof.fuzz_driver(quota_spec, rig, inputs=6000)
+    assert result.outcome == "passed"
+    assert result.draws.ranges.get("gangs", "2").endswith("2")
+    assert result.draws.skipped
+
+
+def test_a_value_at_which_an_input_is_always_declined_is_not_covered():
+    result = gangproof.fuzz_driver(quota_spec, declining(lambda rig, *_: rig.quota > 4), inputs=6000)
+    assert result.draws.ranges["quota"].endswith("..4")
+
+
+@pytest.mark.parametrize(
+    ("declines", "named"),
+    [(lambda _, name, gang: gang == "gang2", "submit(gang2)"), (lambda _, name, gang: name == "finish", "finish")],
+)
+def test_the_headline_names_what_is_always_declined_at_the_given_sizes(declines, named):
+    result = gangproof.fuzz_driver(quota_spec, declining(declines), inputs=400, draws=0)
+    assert result.declined == (named,)
+    assert f"declined every {named}" in headline(result)
+
+
+def test_an_input_that_is_declined_only_at_times_is_covered():
+    rig = declining(lambda rig, name, _: name == "submit" and "LAUNCHING" in rig.phase.values())
+    result = gangproof.fuzz_driver(quota_spec, rig, inputs=6000)
+    assert (result.outcome, result.declined, result.draws.skipped) == ("passed", (), 0)
