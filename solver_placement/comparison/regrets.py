@@ -63,7 +63,7 @@ class Regret:
     followers: int = 0
     """How many later gangs the solver places beside ``better``. The policy might place them worse."""
     outcome: Placement | None = field(default=None, compare=False, repr=False, metadata={"json": False})
-    """The policy's earlier decisions, then ``better``, and then the solver's choice for the later gangs."""
+    """The policy's earlier decisions, then ``better``, and the solver's choice for the rest. None without ``better``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -242,7 +242,7 @@ class _Search:
             flavors = _flavors(self._placement, gang), _flavors(better, gang)
             followers = len(set(better.admitted) - {gang})
             earlier = _part(self._placement, set(self.gangs[: before.fixed]))
-            outcome = replace(_joined(earlier, better), evictions=self._evictions)
+            outcome = replace(_joined(earlier, better), evictions=self._evictions) if better.admitted else None
             return Regret(gang, after.fixed, kind, cost, *cells, *flavors, followers=followers, outcome=outcome)
 
         if gang not in self._placement.admitted:
