@@ -139,7 +139,7 @@ def _is_input(target: str) -> bool:
 
 def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, **options: Any) -> int:
     from gangproof.placements.over_time.api import with_own_options
-    from gangproof.placements.simulate.api import Choice
+    from gangproof.placements.simulate.choice import Choice
 
     own = with_own_options(Choice(str(setting[0]), options["options"], options["order"], options["strict"]), setting)
     options.update(options=own.options, order=own.order, strict=own.strict)

@@ -1,4 +1,9 @@
-"""The rows of a comparison on a snapshot: each policy with its options and its input."""
+"""Decides who takes part in a comparison on a snapshot. Each row of its table is a policy with options and an input.
+
+``--policy volcano:config=a.yaml,b.yaml --policy best-fit`` gives three rows. A comparison is fair only if all answer
+the same question. So if `best-fit` cannot keep a gang within a rack, that rule is dropped for every row and for the
+solver, and a caveat says so.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +15,7 @@ from typing import Final
 from gangproof.inputs.loading import RAY, policy_name
 from gangproof.inputs.setups import CONFIG, config_of, without_config
 from gangproof.placements.compare.dropped_rules import SOLVER
-from gangproof.placements.policy_grid import PolicyWithOptions, setting_text, settings_of
+from gangproof.placements.policy_grid import PolicyWithOptions, Setting, setting_text, settings_of
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster, Effect
 from reference.cluster.features import RULES, Feature, features, reduce_with_caveats
@@ -22,6 +27,7 @@ from reference.framework.registry import is_external
 from solver_placement.supported import supported_features
 
 _PACKERS: Final = ("first-fit", "best-fit", "best-fit-by-size")
+"""The heuristics that take part if the user names no policy."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,11 +50,13 @@ def chosen_policies(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -
     """Load the policies, and expand their options. Different functions of one name, such as lambdas, are numbered."""
     names: dict[object, str] = {}
     found: list[Chosen] = []
-    for policy, options in (setting for each in listed_policies(policies) for setting in settings_of(each)):
+    for policy, options in _settings(policies):
         assert policy is not None
-        if (key := policy if isinstance(policy, str) else id(policy)) not in names:
-            names[key] = _distinct_name(policy, list(names.values()))
-        for name in policy_names() if names[key] == "all" else [names[key]]:
+        identity = policy if isinstance(policy, str) else id(policy)
+        if identity not in names:
+            names[identity] = _distinct_name(policy, list(names.values()))
+        meant = policy_names() if names[identity] == "all" else [names[identity]]
+        for name in meant:
             if (name, options) not in found:
                 found.append((name, options))
     return found
@@ -56,12 +64,17 @@ def chosen_policies(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -
 
 def ray_configs(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -> dict[str, str | None]:
     """Return the file of ``config`` for each row, if all policies are ``ray``. Raises UsageError for another option."""
-    settings = [setting for each in listed_policies(policies) for setting in settings_of(each)]
+    settings = _settings(policies)
     if any(policy != RAY for policy, _ in settings):
         return {}
-    for name in (name for _, options in settings for name in options if name != CONFIG):
-        raise UsageError(f"{RAY} has no option {name!r}; its only option is {CONFIG}")
+    unknown = [name for _, options in settings for name in options if name != CONFIG]
+    if unknown:
+        raise UsageError(f"{RAY} has no option {unknown[0]!r}; its only option is {CONFIG}")
     return {_label(RAY, options): config_of(options) for _, options in settings}
+
+
+def _settings(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -> list[Setting]:
+    return [setting for policy in listed_policies(policies) for setting in settings_of(policy)]
 
 
 def _label(policy: str, options: Mapping[str, object]) -> str:
@@ -94,7 +107,8 @@ def rows_of(chosen: Sequence[Chosen], common: Mapping[str, object] | None, clust
     rows = []
     for name, own in chosen:
         shared = common if is_external(name) else bundled
-        rows.append(Row(_label(name, own), name, {**(shared or {}), **own} if own else shared, cluster))
+        options = {**(shared or {}), **own} if own else shared
+        rows.append(Row(label=_label(name, own), policy=name, options=options, cluster=cluster))
     return rows
 
 
@@ -109,6 +123,7 @@ def with_common_rules(
     rows: Sequence[Row], objectives: Sequence[str]
 ) -> tuple[list[Row], list[Caveat], dict[Feature, list[str]]]:
     """Drop the rules that a policy or the solver lacks. Return the rows, the caveats, and who lacks each rule."""
+    # What each policy supports under all its rows' options, and later what the solver does.
     engines: dict[str, frozenset[Feature]] = {}
     for row in rows:
         supported = get_policy(row.policy).supported_on(row.cluster, row.options)
@@ -126,7 +141,7 @@ def with_common_rules(
         # A policy that cannot share devices takes whole ones, which is valid for the question and counts in its gap.
         clusters[key], dropped = reduce_with_caveats(clusters[key], engines[who] | {Feature.DEVICES}, who)
         caveats += dropped
-        for feature in dict.fromkeys(Feature(each.subject) for each in dropped):
+        for feature in dict.fromkeys(Feature(caveat.subject) for caveat in dropped):
             if feature in RULES:
                 lacking[feature] = [name for name in engines if name == who or feature not in engines[name]]
     return [replace(row, cluster=clusters[id(row.cluster)]) for row in rows], caveats, lacking
@@ -136,7 +151,9 @@ def packers_beside(own: Row) -> tuple[list[Row], list[Caveat]]:
     """A packer that nobody asked for must not make the cluster's own scheduler drop a rule."""
     names = (*_PACKERS, "fgd") if gpu_resource(own.cluster.nodes) else _PACKERS
     kept = features(own.cluster) & RULES & get_policy(own.policy).supported(own.options)
-    if lacking := {rule.value for name in names for rule in kept - get_policy(name).supported_on(own.cluster)}:
+    lacking = {rule.value for name in names for rule in kept - get_policy(name).supported_on(own.cluster)}
+    if lacking:
         text = f"packers such as best-fit are left out, because they do not support {series(sorted(lacking))}"
         return [], [Caveat("--policy", text, effects=Effect.NONE)]
-    return [Row(name, name, None, own.cluster) for name in names if name != own.policy], []
+    others = [name for name in names if name != own.policy]
+    return [Row(label=name, policy=name, options=None, cluster=own.cluster) for name in others], []

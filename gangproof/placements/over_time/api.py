@@ -18,14 +18,9 @@ from gangproof.placements.over_time.result import (
 )
 from gangproof.placements.over_time.running import Outcome, Task, Workers, run_seeds
 from gangproof.placements.policy_grid import PolicyWithOptions, Setting, setting_text, settings_of
-from gangproof.placements.simulate.api import (
-    OPTIMAL,
-    OVER_TIME,
-    Choice,
-    knows_durations,
-    starts_from_snapshot,
-    write_jobs,
-)
+from gangproof.placements.simulate.api import write_jobs
+from gangproof.placements.simulate.choice import OPTIMAL, OVER_TIME, Choice, knows_durations
+from gangproof.placements.simulate.needs_model import starts_from_snapshot
 from gangproof.runtime.arguments import StrPath, check_limits, value_text
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs

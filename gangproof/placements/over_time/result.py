@@ -15,8 +15,8 @@ from gangproof.output.answer import Json
 from gangproof.output.rows import Row, number
 from gangproof.placements.compare.dropped_rules import DroppedRule, dropped_for_one
 from gangproof.placements.over_time.answer import over_time_document
-from gangproof.placements.simulate.api import Simulated
 from gangproof.placements.simulate.json import OVER_TIME
+from gangproof.placements.simulate.result import Simulated
 from gangproof.placements.simulate.rows import row_of_run, rows_of_jobs, rows_of_queues
 from reference.cluster import Caveat, Cluster
 from reference.cluster.features import RULES, Feature, features

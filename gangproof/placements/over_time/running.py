@@ -13,7 +13,9 @@ from dataclasses import dataclass, replace
 from gangproof.inputs.loading import policy_name
 from gangproof.inputs.simulation_input import SimulationInput
 from gangproof.placements.over_time.result import Sample
-from gangproof.placements.simulate.api import OVER_TIME, Choice, Simulated, run_policy
+from gangproof.placements.simulate.choice import OVER_TIME, Choice
+from gangproof.placements.simulate.result import Simulated
+from gangproof.placements.simulate.running import run_policy
 from reference.framework import PolicyLike
 from reference.framework.registry import is_external
 from reference.simulation.job_table import JobRow, job_rows

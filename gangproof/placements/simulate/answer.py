@@ -20,7 +20,7 @@ from reference.simulation.jobs import JobState
 from reference.simulation.metrics import Times
 
 if TYPE_CHECKING:
-    from gangproof.placements.simulate.api import Simulated
+    from gangproof.placements.simulate.result import Simulated
 
 _MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
 

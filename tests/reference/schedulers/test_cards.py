@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 import gangproof
-from gangproof.placements.simulate.api import OVER_TIME
+from gangproof.placements.simulate.choice import OVER_TIME
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.cards import Cards, cards_of, occupied_by
 from reference.cluster.features import Feature

@@ -1,5 +1,11 @@
 """A comparison of policies with the optimum in words, for ``compare`` and ``review``.
 
-`questions` says what is lost, why, and what to change. `table` follows, and `notes` have what can change the answer.
-`document` puts these together with the `pictures`, and `details` has the rest for ``--verbose``.
+A user wants a cause and a remedy, and not only a gap. So the answer for a policy has three parts, such as::
+
+    What is lost: 32 GPUs. With better packing, pretrain could start as well.
+    Why: finetune went to node-5; node-1 would leave room for pretrain.
+    What to change: Set the scoringStrategy of kube-scheduler's NodeResourcesFit to MostAllocated.
+
+`questions` writes those, and `table` the figures below them. `notes` have what could change the answer, such as a time
+limit or random ties. `document` puts these together with the `pictures`, and `details` has the evidence.
 """
