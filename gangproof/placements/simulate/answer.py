@@ -91,8 +91,13 @@ def _killed(result: Simulated) -> Iterator[Block]:
         yield f"{killed[0].name} was killed: {killed[0].reason}."
         return
     yield f"YuniKorn killed {counted(timeouts, 'gang')} that had only some pods reserved at the placeholder timeout."
-    gentler = "the policy yunikorn-current, where Soft gangs go on" if result.policy == DESIGN_POLICY else "Soft gangs"
-    yield f"Try {gentler}, or the policy first-fit, which has no timeout."
+
+    def advice(option: str) -> str:
+        is_design = result.policy == DESIGN_POLICY
+        gentler = f"{option} yunikorn-current, where Soft gangs go on" if is_design else "Soft gangs"
+        return f"Try {gentler}, or {option} first-fit, which has no timeout"
+
+    yield Hint(command=advice("--policy"), python=advice("the policy"))
 
 
 def _metrics_table(m: Metrics, system: str) -> Table:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from gangproof.placements.wording.witness import free, members, reasons
+from gangproof.placements.wording.witness import free, left_out, members
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.node import Constraints, Operator, Requirement, Taint, TaintEffect, Toleration
 from reference.schedulers import schedule
@@ -39,5 +39,6 @@ def test_why_the_policy_leaves_a_gang_out() -> None:
     cluster = Cluster(nodes, QueueTree(Queue("root", children=(Queue("root.q"),))), (first, second))
     found = compare(cluster, {"yunikorn": lambda c: schedule(c, policy="yunikorn").placement}, time_limit=20)
     assert found.witness is not None
-    (reason,) = reasons(found.witness)
-    assert reason.startswith("yunikorn leaves out second: ")
+    reasons = left_out(found.witness)
+    assert list(reasons) == ["second"]
+    assert reasons["second"]
