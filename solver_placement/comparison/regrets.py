@@ -63,7 +63,7 @@ class Regret:
     followers: int = 0
     """How many later gangs the solver places beside ``better``. The policy might place them worse."""
     outcome: Placement | None = field(default=None, compare=False, repr=False, metadata={"json": False})
-    """The policy's earlier decisions, then ``better``, and the solver's choice for the rest. None without ``better``."""
+    """The earlier decisions, then ``better``, and the best for the rest. None without ``better``."""
 
 
 @dataclass(frozen=True, slots=True)
