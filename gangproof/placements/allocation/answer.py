@@ -7,13 +7,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from statistics import fmean
 
+from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.output.answer import Answer
 from gangproof.output.canvas import COLOURS, canvas, label, to_svg
 from gangproof.output.document import Block, Figure, Headline, Table
 from gangproof.output.rows import Row
 from gangproof.output.text import counted
 from gangproof.placements.place.api import Placed
-from gangproof.placements.wording.placement import caveat_list
+from gangproof.placements.wording.placement import caveat_list, unknown_text
 from reference.cluster import Caveat
 
 
@@ -40,6 +41,16 @@ class AllocationCurves(Answer):
                 for each in self.optima
             ]
         return [curve[-1] for curve in self.curves[policy]]
+
+    @property
+    def doubts(self) -> dict[str, str]:
+        """The jobs or parts of the input that we could not read in full, each with the reason."""
+        return doubts_over_time(self.caveats)
+
+    @property
+    def exit_status(self) -> int:
+        """3 if the input is in doubt."""
+        return 3 if self.doubts else 0
 
     @property
     def rows(self) -> list[Row]:
@@ -69,7 +80,8 @@ class AllocationCurves(Answer):
         names = [*self.curves, *(("optimal", "bound") if self.optima else ())]
         rows = [(name, *(f"{of(self.allocated(name)):.2f} %" for of in (fmean, min, max))) for name in names]
         seeds = counted(len(self.seeds), "seed")
-        yield Headline(f"GPUs allocated after all requests, of {self.capacity / 1000:,g}, with {seeds}.")
+        subject = f"GPUs allocated after all requests, of {self.capacity / 1000:,g}, with {seeds}."
+        yield Headline(unknown_text(self.doubts) + subject)
         yield Table(("policy", "mean", "lowest", "highest"), rows)
         if self.curves:
             yield Figure("The GPUs that each policy leaves unallocated as requests arrive", lambda: _drawn(self))

@@ -7,14 +7,14 @@ from fractions import Fraction
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.document import Block, Code, Figure, Hint, Lines, Medium, Only, Section, Table
+from gangproof.output.document import Block, Code, Figure, Headline, Hint, Lines, Medium, Only, Section, Table
 from gangproof.output.json_views import View, each
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.losses import nothing_placed_hint
 from gangproof.placements.compare.answer.notes import caveat_paragraphs
 from gangproof.placements.rankings.advice import advised, does_harm, shown_policies, subject_of
 from gangproof.placements.wording.amounts import resource_noun
-from gangproof.placements.wording.placement import doubts_first, release_line
+from gangproof.placements.wording.placement import doubts_first, release_line, unknown_text
 from reference.errors import one_line, series
 from reference.framework.registry import is_external
 
@@ -28,6 +28,8 @@ _SHOWN_OWN_POLICIES: Final = 2
 
 def ranking_document(ranking: Ranking, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the answer, the plot, the table, and what they cover."""
+    if ranking.input_doubts:
+        yield Headline(unknown_text(ranking.input_doubts).rstrip())
     yield Lines(list(_sentences(ranking)))
     if ranking.samples:
         yield Figure("The loss of each policy in each workload", lambda: _plot(ranking))

@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from fractions import Fraction
 from pathlib import Path
 
+from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from gangproof.analysis.start_status import doubts_of, statuses_in_run
 from gangproof.inputs.job_table import policy_for, with_table
@@ -120,7 +121,7 @@ def rank(
         dropped_rules=lineup.dropped_rules,
         caveats=tuple(dict.fromkeys(caveats)),
         warnings=lineup.warnings,
-        doubts=doubts,
+        doubts=doubts_over_time(caveats) | doubts,
     )
     if plot is not None:
         from gangproof.placements.rankings.figure import dot_plot

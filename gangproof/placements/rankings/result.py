@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import Literal
 
+from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import in_whole_units
 from gangproof.output.answer import Json
@@ -134,10 +135,15 @@ class Ranking(AboutCluster):
 
     @property
     def exit_status(self) -> int:
-        """1 if a policy fails, and 3 if the run has ended early."""
+        """1 if a policy fails, and 3 if the run has ended early or the input is in doubt."""
         if any(policy.failure for policy in self.policies):
             return 1
-        return 3 if self.ended_by else 0
+        return 3 if self.ended_by or self.input_doubts else 0
+
+    @property
+    def input_doubts(self) -> dict[str, str]:
+        """The shapes or parts of the input that we could not read in full. They can change the loss of any policy."""
+        return doubts_over_time(self.caveats)
 
     @property
     def policy_names(self) -> list[str]:

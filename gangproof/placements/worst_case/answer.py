@@ -7,14 +7,14 @@ from collections.abc import Iterator
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Hint, Table
+from gangproof.output.document import Block, Headline, Hint, Table
 from gangproof.output.json_views import At, View
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.regrets import weight_text
 from gangproof.placements.json import native_cluster
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
-from gangproof.placements.wording.placement import caveat_list
+from gangproof.placements.wording.placement import caveat_list, unknown_text
 
 if TYPE_CHECKING:
     from gangproof.placements.worst_case.api import WorstCase
@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 def worst_case_document(result: WorstCase) -> Iterator[Block]:
     """Yield the losses, the gangs of each shape, and both placements."""
     placements = {result.policy: result.placement, "optimal": result.planted}
+    if result.doubts:
+        yield Headline(unknown_text(result.doubts).rstrip())
     yield from _sentences(result)
     yield Table(("shape", "gangs", "left out"), _shape_rows(result))
     yield node_figure(result.cluster, placements)
@@ -72,6 +74,7 @@ WORST_CASE = View(
     mean_loss is over samples random workloads. cluster is in the native format, so it can be an INPUT.
     Under the objective amount, all three are amounts of resource, with GPUs and CPUs in thousandths.
     If tie_seed is set, the policy needs it as an option to repeat the loss.""",
-    "policy resource loss weight mean_loss samples steps is_out_of_time seed tie_seed caveats warnings release",
+    "policy resource loss weight mean_loss samples steps is_out_of_time seed tie_seed",
+    "doubts caveats warnings release",
     cluster=At("cluster", native_cluster),
 )

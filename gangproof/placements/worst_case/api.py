@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from pathlib import Path
 
+from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import gang_rows
@@ -67,6 +68,16 @@ class WorstCase(AboutCluster):
 
     document = worst_case_document
     json_format = Json("compare_worst_case", WORST_CASE)
+
+    @property
+    def doubts(self) -> dict[str, str]:
+        """The jobs or parts of the input that we could not read in full, each with the reason."""
+        return doubts_over_time(self.caveats)
+
+    @property
+    def exit_status(self) -> int:
+        """3 if the input is in doubt."""
+        return 3 if self.doubts else 0
 
     @property
     def rows(self) -> list[Row]:

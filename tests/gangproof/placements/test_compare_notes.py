@@ -121,3 +121,21 @@ def test_a_percent_sign_stays_with_its_number():
         text = f"{'x' * length} (gap 25.7 %)."
         assert "25.7 %" in paragraph(text)
         assert "25.7 %" in table(["a", "b"], [("a", text)])
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    "study",
+    [
+        lambda jobs: gp.rank(jobs, "first-fit", nodes="1:gpu=8", samples=3),
+        lambda jobs: gp.worst_case(jobs, "first-fit", nodes="1:gpu=8", steps=5),
+        lambda jobs: gp.allocation_curves(gp.schedule(jobs, nodes="1:gpu=8").snapshot, "first-fit"),
+    ],
+    ids=["rank", "worst_case", "allocation_curves"],
+)
+def test_a_study_of_shapes_that_were_not_read_in_full_is_unknown(study):
+    assert study([{"gpus": 1}, {"gpus": 2}]).exit_status == 0
+    result = study([{"gpus": 1, "replicas": 9}, {"gpus": 2, "replicas": 1}])
+    assert result.exit_status == 3
+    assert result.doubts
+    assert str(result).startswith("UNKNOWN")
