@@ -19,6 +19,7 @@ from specs._support.assuming import assuming
 from specs._support.loading import Instance as Instance
 from specs._support.loading import SpecLoadError, build_spec
 from specs._support.reloading import note_scripts
+from specs._support.unread import refuse_unread
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -99,6 +100,7 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
                     raise SpecLoadError(
                         f"there is no parameter {name!r}; did you mean the option {' or '.join(close)}?"
                     )
+            refuse_unread(instance.written, values)
             texts = tuple(f"{name}={value_text(value)}" for name, value in values.items())
             given[0] = instance.given(texts, values)
         check_limits(**keywords)

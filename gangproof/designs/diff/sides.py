@@ -16,6 +16,7 @@ from model.language import Machine, SpecError
 from model.language.terms.components import Scope
 from model.language.variations.variation import UNNAMED
 from specs._support.loading import SpecLoadError
+from specs._support.unread import refuse_unread
 
 
 @dataclass(frozen=True)
@@ -63,7 +64,10 @@ def sides_of(specs: list[tuple[Spec, Mapping[str, object] | None]], shared: Mapp
             instance = Instance.parse(spec)
         accepts = tuple(inspect.signature(instance.function).parameters) if instance else ()
         given = {name: value for name, value in shared.items() if name in accepts}
-        sides.append(Side(spec, accepts, {**given, **(own or {})}, instance))
+        given.update(own or {})
+        if instance:
+            refuse_unread(instance.written, given)
+        sides.append(Side(spec, accepts, given, instance))
     known = dict.fromkeys(name for side in sides for name in side.accepts)
     for name in shared:
         if name not in known:

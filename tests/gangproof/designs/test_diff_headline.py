@@ -150,6 +150,7 @@ def test_another_range_is_no_effect_but_a_limit_that_binds_is_one():
 
 def test_a_change_that_gives_the_same_machine_is_not_tested():
     def ignores_the_quota(quota: int = 2):
+        del quota
         return pool(quota=2)
 
     found = gangproof.diff(pool, ignores_the_quota, quota=2)

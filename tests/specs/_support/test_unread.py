@@ -12,9 +12,6 @@ import gangproof
 def forgets(quota=3, **sizes):
     return gangproof.vary("gang", **sizes)
 
-def has_another_default(quota=2, **sizes):
-    return gangproof.vary("gang", **sizes)
-
 def scoped(quota=3):
     new = gangproof.vary("gang")
     new.scope("tight", "A small quota.", quota=2)
@@ -47,10 +44,11 @@ def file(tmp_path):
     "words",
     [
         "check {}:forgets quota=5",
-        "check {}:has_another_default quota=2",
+        "check {}:forgets quota=3",
         "check {}:forgets quota=2..3",
         "check {}:scoped --scopes",
         "check {}:forgets --draws 5",
+        "diff gang {}:forgets quota=2..3",
         "show {}:forgets quota=5",
         "prove {}:forgets --any",
         "diff gang {}:scoped",
@@ -64,7 +62,7 @@ def test_no_command_answers_for_a_value_that_has_no_effect(file, capsys, words):
 
 
 @pytest.mark.parametrize(
-    "call", ["forgets", "forgets quota=3", "passes quota=5", "nested quota=5", "by_locals quota=5", "decorated quota=5"]
+    "call", ["forgets", "passes quota=5", "nested quota=5", "by_locals quota=5", "decorated quota=5"]
 )
 def test_a_parameter_that_is_read_or_not_given_is_accepted(file, capsys, call):
     name, *assignments = call.split()
