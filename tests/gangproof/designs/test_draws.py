@@ -385,7 +385,7 @@ def test_a_number_that_cannot_be_open_is_searched_unless_it_is_given(edited, lim
 
 
 def test_a_proof_warns_of_a_stuck_run_that_it_does_not_count(edited):
-    spec = edited(PLAIN_RANGE, MUST_START, ('need", Job, size', 'need", Job, 3'), ONE_SIZE, *RECURS)
+    spec = edited(PLAIN_RANGE, MUST_START, ('need", Job, size', 'need", Job, (size, 3)[1]'), ONE_SIZE, *RECURS)
     proof = gangproof.prove(spec, any_values=True, only="deadlock_free")
     assert proof.outcome is not Outcome.VIOLATED
     assert any("deadlock_free" in warning for warning in proof.warnings)
