@@ -88,9 +88,10 @@ def check_outputs(*outputs: tuple[StrPath | None, OutputKind], taken: Iterable[S
     ``taken`` are other files of the same command: its further outputs, and the inputs that an earlier run may have
     written. Any other input is safe, because it is of another kind.
     """
-    if not (named := [(Path(name), kind) for name, kind in outputs if name is not None]):
+    named = [(Path(name), kind) for name, kind in outputs if name is not None]
+    if not named:
         return
-    others = [Path(each) for each in taken if each is not None]
+    others = [Path(name) for name in taken if name is not None]
     for file, kind in named:
         _check_file(file, kind, others)
         others.append(file)

@@ -1,4 +1,16 @@
-"""The result of `diff`."""
+"""The result of `diff`: a `Difference` of two machines, with a `PropertyChange` for each property.
+
+A diff judges the change, and not the new spec. So a property has two outcomes, its own and what it ``counts_as``:
+
+    old        new        change       outcome    counts_as
+    holds      violated   broke        VIOLATED   VIOLATED
+    violated   holds      healed       HOLDS      HOLDS
+    violated   violated   unchanged    VIOLATED   HOLDS, unless its `Trend` is worse or unknown
+    holds      missing    disappeared  VACUOUS    VACUOUS
+
+`Difference.outcome` is the worst of what the properties count as, and of what became of the actions. The rest is
+evidence: the edits, the runs that only one spec has, and how often each action can happen.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +27,9 @@ from model.language.terms.components import Scope
 from model.results.doubts import earned
 from model.results.drawn import Draws
 from model.results.main_properties import main_properties
+from model.results.outcome import WORST_FIRST, worst_of
 from model.results.trace import Trace, in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict, trace_rank
-
-_WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
 
 DRAWN: Final = "drawn"
 """The name of a scope that the draws have added."""
@@ -343,7 +354,7 @@ class Difference:
         return self.only_new.outcome if self.only_old is None else None
 
     def _names(self, change: Change) -> tuple[str, ...]:
-        return tuple(each.name for each in self.properties if each.change is change)
+        return tuple(own.name for own in self.properties if own.change is change)
 
     @property
     def broke(self) -> tuple[str, ...]:
@@ -411,14 +422,14 @@ class Difference:
     @property
     def notable(self) -> tuple[PropertyChange, ...]:
         """All properties but those that are the same and hold in both specs, the worst first."""
-        found = (each for each in self.properties if each.description != Change.UNCHANGED.value)
-        return tuple(sorted(found, key=lambda each: _WORST_FIRST.index(each.counts_as)))
+        found = (change for change in self.properties if change.description != Change.UNCHANGED.value)
+        return tuple(sorted(found, key=lambda change: WORST_FIRST.index(change.counts_as)))
 
     @property
     def violations(self) -> tuple[PropertyChange, ...]:
         """The properties that only the new spec violates, and then the `worse` ones. Short traces come first."""
         found = [change for change in self.properties if change.counts_as is Outcome.VIOLATED]
-        return tuple(sorted(found, key=lambda c: (c.is_still_violated, trace_rank(c.latest))))
+        return tuple(sorted(found, key=lambda change: (change.is_still_violated, trace_rank(change.latest))))
 
     def is_secondary(self, name: str) -> bool:
         """Return whether a property is neither a main one nor a part of one. As a key, it sorts those first."""
@@ -447,13 +458,14 @@ class Difference:
 
         VACUOUS if a property no longer checks anything, a part of the change never runs, or an action is lost.
         """
-        found = {change.counts_as for change in self.properties} | {self.refines}
-        found |= {each.outcome for each in self.comparisons} & {Outcome.UNKNOWN}
+        found = {self.refines, *(change.counts_as for change in self.properties)}
+        if any(runs.outcome is Outcome.UNKNOWN for runs in self.comparisons):
+            found.add(Outcome.UNKNOWN)
         if self.never_run or self.lost_actions:
             found.add(Outcome.VACUOUS)
         if self.new.never_entered is None:
             found.add(Outcome.UNKNOWN)
-        return earned(next((outcome for outcome in _WORST_FIRST if outcome in found), Outcome.HOLDS), self.warnings)
+        return earned(worst_of(found), self.warnings)
 
     def part_with_calls(self, action: str) -> Difference:
         """Return the first of the ``scopes`` that has the ``most_calls`` of ``action``."""
@@ -468,9 +480,9 @@ class Difference:
         return self
 
     def __getitem__(self, name: str) -> PropertyChange:
-        for each in self.properties:
-            if each.name == name:
-                return each
+        for change in self.properties:
+            if change.name == name:
+                return change
         known = ", ".join(change.name for change in self.properties)
         raise UnknownKeyError(f"neither spec has a property {name!r}; they have {known}")
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import enum
-from typing import TYPE_CHECKING
+from collections.abc import Collection
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from model.results.json_types import OutcomeJson
@@ -43,3 +44,12 @@ class Outcome(enum.StrEnum):
         return not self == other
 
     __hash__ = str.__hash__
+
+
+WORST_FIRST: Final = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
+"""What is unknown may be violated, and so comes before what is only untested."""
+
+
+def worst_of(outcomes: Collection[Outcome | None]) -> Outcome:
+    """Return the outcome of a whole, given those of its parts."""
+    return next((outcome for outcome in WORST_FIRST if outcome in outcomes), Outcome.HOLDS)

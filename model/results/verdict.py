@@ -1,4 +1,16 @@
-"""The result of `check`."""
+"""The result of `check`: a `Verdict` for a machine, with a `PropertyVerdict` for each of its properties.
+
+The verdict of a machine is more than the worst of its properties. It is also UNKNOWN if the search was cut short or a
+warning puts it in doubt, and VACUOUS if an action never fires. `Verdict.outcome` has these rules.
+
+    verdict.outcome                      VIOLATED
+    verdict["quota_is_kept"].how         "violated after 4 steps"
+    verdict["quota_is_kept"].trace       those steps
+    verdict["deadlock_free"].how         "all 144 states"
+
+A *scope* is one set of values for the spec's parameters. A verdict about several has each in ``scopes``, and takes each
+property's verdict from the one that decides it: see `merging`. The words of an answer are in `headline`.
+"""
 
 from __future__ import annotations
 
@@ -14,6 +26,7 @@ from model.language.machine.out_of_date import first_out_of_date
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.results.doubts import earned, first_doubt
 from model.results.json_types import MainJson, PropertyJson, TraceJson, VerdictJson
+from model.results.outcome import WORST_FIRST, worst_of
 from model.results.outcome import Outcome as Outcome
 from model.results.trace import Trace
 
@@ -47,8 +60,6 @@ BUILT_IN_CLAIMS = {
     "one_write_per_cell": "No step writes the same cell twice.",
 }
 """The sentence of each built-in property."""
-
-_WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,12 +138,11 @@ class MainVerdict:
 def main_verdicts(main: Iterable[MainProperty], results: Iterable[PropertyVerdict]) -> list[MainVerdict]:
     """Return the verdict of each of ``main`` that has a result."""
     by_name = {result.name: result for result in results}
-    order = (*_WORST_FIRST, Outcome.HOLDS)
     found = []
     for claim in main:
         if claim.name in by_name:
             parts = [by_name[name] for name in claim.parts if name in by_name]
-            worst = min(parts, key=lambda result: order.index(result.outcome))
+            worst = min(parts, key=lambda result: WORST_FIRST.index(result.outcome))
             found.append(MainVerdict(claim.name, claim.sentence, worst))
     return found
 
@@ -142,7 +152,8 @@ def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
 
     If the machine differs from the cells of its notebook, even a violation says nothing about them.
     """
-    if (stale := first_out_of_date(slips)) is not None:
+    stale = first_out_of_date(slips)
+    if stale is not None:
         return PropertyVerdict(verdict.name, verdict.kind, Outcome.UNKNOWN, f"{OUT_OF_DATE}{stale.advice}")
     slip = first_doubt(slips)
     if slip is None or verdict.outcome is not Outcome.HOLDS:
@@ -183,23 +194,23 @@ def leading_violation(
 
 def property_named(spec: str, properties: Sequence[PropertyVerdict], name: str) -> PropertyVerdict:
     """The answer for property ``name``. KeyError if there is none of that name."""
-    for each in properties:
-        if each.name == name:
-            return each
-    raise UnknownKeyError(f"{spec} has no property {name!r}; it has {', '.join(p.name for p in properties)}")
+    for result in properties:
+        if result.name == name:
+            return result
+    raise UnknownKeyError(f"{spec} has no property {name!r}; it has {', '.join(known.name for known in properties)}")
 
 
 def properties_json(properties: Sequence[PropertyVerdict]) -> list[PropertyJson]:
     """Name, kind, verdict, reason and length of the trace of each."""
     return [
         {
-            "name": p.name,
-            "kind": p.kind,
-            "verdict": p.outcome.value,
-            "how": p.how,
-            "trace_length": None if p.trace is None else len(p.trace),
+            "name": result.name,
+            "kind": result.kind,
+            "verdict": result.outcome.value,
+            "how": result.how,
+            "trace_length": None if result.trace is None else len(result.trace),
         }
-        for p in properties
+        for result in properties
     ]
 
 
@@ -355,7 +366,7 @@ class Verdict:
     @property
     def caution(self) -> str:
         """A sentence for the headline, if most properties or a selected one hold merely because they have no case."""
-        caseless = [p.name for p in self.properties if p.outcome is Outcome.HOLDS and p.how == DOES_NOT_APPLY]
+        caseless = [result.name for result in self.properties if result and result.how == DOES_NOT_APPLY]
         checked = (*self.properties, *self.left_out)
         count = sum(result.how == DOES_NOT_APPLY for result in checked)
         if named := [name for name in caseless if name in self.selected]:
@@ -377,14 +388,17 @@ class Verdict:
         """The coverage findings that make a ``strict`` verdict VACUOUS."""
         if not self.strict or self.unseen is None:
             return ()
-        never, idle = self.unseen.never_taken, tuple(each.action for each in self.unseen.idle)
-        words = (("values never taken of", never), ("steps that change nothing by", idle))
-        return tuple(f"{what} {', '.join(names)}" for what, names in words if names)
+        findings = []
+        if self.unseen.never_taken:
+            findings.append(f"values never taken of {', '.join(self.unseen.never_taken)}")
+        if self.unseen.idle:
+            findings.append(f"steps that change nothing by {', '.join(idle.action for idle in self.unseen.idle)}")
+        return tuple(findings)
 
     @property
     def outcome(self) -> Outcome:
         """The worst of all: violated, unknown, vacuous, holds."""
-        found = {p.outcome for p in self.properties}
+        found = {result.outcome for result in self.properties}
         undecided = self.vacuity and set(self.vacuity.undecided) - set(self.vacuity.accepted)
         if not self.coverage.complete or undecided or self.never_entered is None:
             found.add(Outcome.UNKNOWN)
@@ -392,7 +406,7 @@ class Verdict:
             found.add(Outcome.VACUOUS)
         if self.strict and self.unseen is not None and self.unseen.unfinished is not None:
             found.add(Outcome.UNKNOWN)
-        return earned(next((o for o in _WORST_FIRST if o in found), Outcome.HOLDS), self.warnings)
+        return earned(worst_of(found), self.warnings)
 
     @property
     def first_violation(self) -> PropertyVerdict | None:

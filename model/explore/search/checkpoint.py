@@ -51,9 +51,11 @@ with explain_platform("the model checker"):
 _MAGIC: Final = b"gangproof checkpoint "
 _VERSION: Final = 1
 _MAGIC_LINE: Final = _MAGIC + b"%d\n" % _VERSION
-_DIGEST: Final = 32
+_DIGEST: Final = hashlib.sha256().digest_size
 _PIECE: Final = 1 << 26
+"""The bytes that are read or written at once. Between two pieces, restored states can be spilled to disk."""
 _MAX_HEADER_BYTES: Final = 1 << 28
+"""A damaged length must not make us allocate all memory."""
 _INCOMPATIBLE: Final = "was written with another --symmetry setting, or by an incompatible version of gangproof"
 
 
@@ -196,10 +198,10 @@ def _header(search: Search) -> dict[str, Any]:
         "shards": search.native.shards,
         "counts": search.counts,
         "expanded": search.expanded,
-        "bits": [s.bits for s in search.shards],
-        "room": [s.capacity for s in search.shards],
+        "bits": [shard.bits for shard in search.shards],
+        "room": [shard.capacity for shard in search.shards],
         "rows": [len(rows) for rows in _rows(search)],
-        "first": [[e, at.state.shard, at.state.number, at.instance] for e, at in sorted(search.first.items())],
+        "first": [[event, at.state.shard, at.state.number, at.instance] for event, at in sorted(search.first.items())],
     }
 
 
@@ -216,7 +218,7 @@ def identity(program: PackedProgram) -> dict[str, Any]:
 
 
 def _parameters(machine: Machine) -> dict[str, Any]:
-    return {k: v if isinstance(v, bool | int) else repr(v) for k, v in machine.parameters.items()}
+    return {name: value if isinstance(value, int) else repr(value) for name, value in machine.parameters.items()}
 
 
 def short_digest(program: PackedProgram) -> str:
@@ -383,13 +385,13 @@ def _fits(search: Search) -> bool:
     return True
 
 
-def _describe(of: dict[str, Any]) -> str:
-    return " ".join([of["spec"], *(f"{k}={v}" for k, v in of["parameters"].items())])
+def _describe(header: dict[str, Any]) -> str:
+    return " ".join([header["spec"], *(f"{name}={value}" for name, value in header["parameters"].items())])
 
 
 def _check_size(path: Path, header: dict[str, Any], search: Search, file: BinaryIO, seen: NDArray[Any]) -> None:
     rows, shards = 8 * sum(header["rows"]), int(header["shards"])
-    fixed = sum(seen.nbytes + s.block.fired.nbytes for s in search.shards)
+    fixed = sum(seen.nbytes + shard.block.fired.nbytes for shard in search.shards)
     states = 8 * search.program.layout.words * sum(header["counts"])
     expected = file.tell() + rows * shards + fixed + states + _DIGEST
     found = os.fstat(file.fileno()).st_size

@@ -1,8 +1,12 @@
 """Breadth-first search over packed states. The kernels run the inner loop; this module enforces the budgets.
 
-Each shard stores its states in the order found, so a level is a range of numbers in every shard. Predecessors are not
-stored: a trace expands again the batch during which a state was found. The states and their order do not depend on the
-number of threads, unless time or memory runs out.
+A hash of a state picks its *shard*, which has its own hash table, so that threads need no locks. Each shard stores its
+states in the order found. So a *level*, the states at one distance from the start, is a range of numbers in each shard.
+A *batch* is the part of a level that is expanded before Python looks at the budgets again. An *event* is something that
+the spec watches for, such as the violation of an invariant; only its first occurrence is kept.
+
+Predecessors are not stored: a trace expands again the batch during which a state was found. The states and their order
+do not depend on the number of threads, unless time or memory runs out.
 """
 
 from __future__ import annotations
@@ -28,18 +32,22 @@ from model.explore.search.memory import keep_freed_memory
 from model.explore.search.shard import Block, Rows, Shard
 from model.explore.search.spill import Spill
 
-# States in a batch, and the fewest that justify a second thread. Both are divided by the permutations tried per state.
-_CHUNK = 1 << 14
-_ALONE = 1 << 11
+_BATCH_STATES = 1 << 14
+"""Enough to hide Python's overhead. With symmetry, it is divided by the permutations that are tried for each state."""
+_STATES_FOR_THREADS = 1 << 11
+"""In a smaller batch, waking a second thread costs more than it gains. It is divided likewise."""
 _ROOM = 1 << 10
-# From a level of this size on, buffers have this many words: threads meet less often, and a round still fits the cache.
+"""The states that a buffer between two shards holds at first."""
 _LARGE_LEVEL = 1 << 17
 _BUFFER_WORDS = 3 << 12
-# The first table has more slots than one round usually fills.
+"""The size of the buffers after a `_LARGE_LEVEL`: threads meet less often, and a round still fits the cache."""
 _FIRST_BITS = 13
+"""The first hash table has more slots than one round usually fills."""
 _LEVELS = 1 << 10
+"""The most small levels that a kernel expands in one call. A long chain of states would otherwise be slow."""
 _PROGRESS_SECONDS = 0.1
 _PART = 1 << 16
+"""The states that an analysis reads at once, between two looks at the time limit."""
 INTERRUPTED: Final = "interrupted"
 
 Item = TypeVar("Item")
@@ -110,22 +118,23 @@ class Search:
         self.program: Final = program
         self.native: Final = native
         self.limits: Final = limits
-        shards, beyond = native.shards, spill is not None
-        self.shards: Final = [Shard(program, shards, room, first_bits, beyond) for _ in range(shards)]
+        may_spill = spill is not None
+        self.shards: Final = [Shard(program, native.shards, room, first_bits, may_spill) for _ in range(native.shards)]
         self.first: dict[int, Occurrence] = {}
         self.starts: Final = Rows(native.shards)
         self.starts.append((0,) * native.shards)
         self.budget: str | None = None
         self.seconds = 0.0
-        self.resumed = self._warned = False
+        self.resumed = False
+        self._has_saved_before_loss = False
         self._stop = stop
         self._saving = saving
         self._report = progress
         self._threads = min(threads, native.shards)
         arrangements = 1 if program.canonical is None else 1 + len(program.canonical.moves)
-        self._chunk: Final = max(native.shards, _CHUNK // arrangements)
-        self._alone: Final = _ALONE // arrangements
-        self._blocks = np.array([s.block.address for s in self.shards], np.int64)
+        self._chunk: Final = max(native.shards, _BATCH_STATES // arrangements)
+        self._alone: Final = _STATES_FOR_THREADS // arrangements
+        self._blocks = np.array([shard.block.address for shard in self.shards], np.int64)
         self._shared = np.zeros(c.STATUS + c.STATUS_STRIDE * self._threads, np.int64)
         self._shared[c.NAP], self._shared[c.PROGRAM] = nap_address(), native.program_address
         self._levels = np.zeros((_LEVELS, native.shards), np.int64)
@@ -133,6 +142,7 @@ class Search:
         self.parents: Final = Rows(native.shards)
         self.children: Final = Rows(native.shards)
         self._lost: int | None = None
+        """If states were dropped, the greatest depth at which none is missing."""
         self._started = self._reported = 0.0
         self.growth: Final = Growth(
             self.shards, native.kernels, limits.memory, limits.states, spill, self._threads, limits.held
@@ -146,7 +156,7 @@ class Search:
     @property
     def counts(self) -> tuple[int, ...]:
         """The number of states in each shard."""
-        return tuple(s.count for s in self.shards)
+        return tuple(shard.count for shard in self.shards)
 
     @property
     def count(self) -> int:
@@ -160,17 +170,17 @@ class Search:
     @property
     def expanded(self) -> tuple[int, ...]:
         """The number of expanded states in each shard."""
-        return tuple(s.expanded for s in self.shards)
+        return tuple(shard.expanded for shard in self.shards)
 
     @property
     def fired(self) -> list[int]:
         """How often each action was enabled, with any arguments."""
-        return [int(n) for n in np.sum([s.block.fired for s in self.shards], axis=0)]
+        return [int(n) for n in np.sum([shard.block.fired for shard in self.shards], axis=0)]
 
     @property
     def transitions(self) -> int:
         """The number of enabled instances, summed over the expanded states."""
-        return sum(int(s.block.fired.sum()) for s in self.shards)
+        return sum(int(shard.block.fired.sum()) for shard in self.shards)
 
     @property
     def complete(self) -> bool:
@@ -327,8 +337,9 @@ class Search:
         ends = batch_ends(self.starts[-2], self.starts[-1], self.parents[-1], self._chunk)
         for shard, end in zip(self.shards, ends, strict=True):
             shard.block.words[c.END] = end
-        if self._saving is not None and not self._warned and (self.growth.final or self.growth.tight):
-            self._warned = True
+        may_drop_states = self.growth.final or self.growth.tight
+        if self._saving is not None and may_drop_states and not self._has_saved_before_loss:
+            self._has_saved_before_loss = True
             self._saving.before_losing(self)
         if self.resumed or self.growth.tight or not self._edges.fits:
             self._edges.drop()
@@ -353,7 +364,7 @@ class Search:
 
     def _run_threads(self, helpers: ThreadPoolExecutor | None) -> bool:
         """Run the kernel up to each shard's END, or through several small levels. Returns whether a shard must grow."""
-        ends = [int(s.block.words[c.END]) for s in self.shards]
+        ends = [int(shard.block.words[c.END]) for shard in self.shards]
         expanded = sum(self.parents[-1])
         small = sum(ends) - expanded < self._alone
         # A search that may stop early must stop after the same batch with any number of threads.

@@ -245,6 +245,6 @@ def test_two_threads_on_every_shipped_spec(name: str) -> None:
     machine = load_spec(name, scope)
     for symmetry in {False, any(sort.symmetric for sort in machine.sorts.values())}:
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(search, "_ALONE", 0)
+            patch.setattr(search, "_STATES_FOR_THREADS", 0)
             two = Exploration(machine, threads=2, symmetry=symmetry)
         assert_same(two, Exploration(machine, threads=1, symmetry=symmetry))

@@ -61,7 +61,7 @@ def broken_gang() -> Machine:
 @pytest.mark.usefixtures("level_by_level")
 def test_interrupted_at_every_level(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """One thread interrupts and two resume, or the reverse, however small the level is."""
-    monkeypatch.setattr(search, "_ALONE", 0)
+    monkeypatch.setattr(search, "_STATES_FOR_THREADS", 0)
     path = tmp_path / "run.checkpoint"
     whole = Exploration(broken_gang(), threads=1)
     assert {p.outcome for p in whole.verdict.properties} >= {Outcome.HOLDS, Outcome.VIOLATED}

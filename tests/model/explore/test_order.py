@@ -78,8 +78,8 @@ def assert_one_order(machine: Machine, **more: object) -> Exploration:
 
 @pytest.fixture
 def small_batches(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(search, "_CHUNK", 1 << 7)
-    monkeypatch.setattr(search, "_ALONE", 1 << 4)
+    monkeypatch.setattr(search, "_BATCH_STATES", 1 << 7)
+    monkeypatch.setattr(search, "_STATES_FOR_THREADS", 1 << 4)
     monkeypatch.setattr(batches, "_TIMES", 2)
 
 
@@ -107,7 +107,7 @@ def test_an_early_stop_is_independent_of_threads(ending: dict[str, int]) -> None
 
 def test_a_level_of_more_than_eight_batches() -> None:
     level, _ = widest(assert_one_order(fan(400, 400)).search)
-    assert level > batches._PARTS * search._CHUNK
+    assert level > batches._PARTS * search._BATCH_STATES
 
 
 @pytest.mark.parametrize("spills", [False, True])
@@ -122,7 +122,7 @@ def test_larger_buffers_keep_the_memory_budget(tmp_path: Path, spills: bool) -> 
 @pytest.mark.usefixtures("small_batches")
 def test_larger_batches_of_a_large_level() -> None:
     found = assert_one_order(fan(60, 80))
-    assert widest(found.search)[0] > batches._PARTS * batches._TIMES * search._CHUNK
+    assert widest(found.search)[0] > batches._PARTS * batches._TIMES * search._BATCH_STATES
 
 
 @pytest.mark.parametrize(
@@ -168,8 +168,8 @@ def searched(machine: Machine, *first_bits: int) -> list[Search]:
 def test_a_level_with_one_shard_larger_than_a_batch(first: int, second: int) -> None:
     found = searched(fan(first, second), 16)
     level, shard = widest(found[0])
-    assert level < search._CHUNK
-    assert shard > search._CHUNK // len(found[0].shards)
+    assert level < search._BATCH_STATES
+    assert shard > search._BATCH_STATES // len(found[0].shards)
 
 
 def test_growth_inside_a_batch_does_not_move_its_end() -> None:

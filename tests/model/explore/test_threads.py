@@ -46,7 +46,7 @@ def workspace(self):
     return self._workspaces.address
 
 machine = gang()
-search._ALONE = 0
+search._STATES_FOR_THREADS = 0
 search.ThreadPoolExecutor = Failing
 for which in (1, 2, 3):
     for after in (False, True):
