@@ -18,7 +18,7 @@ from gangproof.output.document import (
     Table,
 )
 from gangproof.output.text import counted
-from gangproof.placements.wording.placement import caveat_lines, doubts_first, release_line
+from gangproof.placements.wording.placement import caveat_lines, doubts_first, release_line, validation_line
 from gangproof.review.build import PROBLEM_CAVEATS, Review
 from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_words
 from gangproof.review.details import details, first_lines
@@ -50,6 +50,8 @@ def review_document(result: Reviewed, *, verbose: bool = False, with_fixes: bool
         yield from _whole(review) if verbose else _fitted(result)
     elif changes.regressions and isinstance(review.subject.question, Cluster):
         yield "To search for fixes, add --fixes DIR."
+    question = review.subject.question
+    yield validation_line(isinstance(question, Cluster) and question.has_unapplied_manifests)
     yield release_line(review.subject.release)
 
 

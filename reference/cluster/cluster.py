@@ -124,6 +124,8 @@ class Cluster:
     """Where a node autoscaler may add nodes."""
     kubectl_context: str = field(default="", compare=False)
     """The context in which ``gangproof snapshot`` collected the input, if the snapshot records it."""
+    has_unapplied_manifests: bool = field(default=False, compare=False, kw_only=True)
+    """Whether some of its objects have not been through an API server, which checks more than we do."""
 
     _repr_pretty_ = print_without_defaults
 

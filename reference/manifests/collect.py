@@ -17,13 +17,13 @@ from reference.manifests.core.admission import note_node
 from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import BUDGET, CORE, Object, is_stored, timestamp
 from reference.manifests.core.templates import at, merged, text_at
-from reference.manifests.dropped_fields import refuse_misspelt
 from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.helm.installations import Installations
 from reference.manifests.helm.releases import RELEASE_KINDS
 from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
 from reference.manifests.native.read import MARK, read_native
 from reference.manifests.scheduler_names import rename_schedulers
+from reference.manifests.schemas.table import is_unknown_kind
 from reference.manifests.skipped_kinds import SkippedKinds, is_irrelevant
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
@@ -270,8 +270,11 @@ class Collection(Contents):
             self.helm.add_release(field, group, kind)
             return
         if group not in groups:
-            of_group = [known for known, own in self._groups.items() if group in own]
-            self._skipped_kinds.add(field, f"{kind}.{group}" if groups else kind, of_group)
+            if is_unknown_kind(group, kind) and "metadata" in field.mapping():
+                of_group = [known for known, own in self._groups.items() if group in own]
+                self._skipped_kinds.add_unknown(field, kind, of_group)
+            else:
+                self._skipped_kinds.add(field, f"{kind}.{group}" if groups else kind)
             return
         if kind == "Pod" and not is_named and not any(at(field, "metadata", key) for key in ("name", "generateName")):
             self.notices.caveat(
@@ -305,8 +308,6 @@ class Collection(Contents):
         file = first.field.document.file
         if is_named and file in self.named_files and file != field.document.file and first.field.value == field.value:
             return
-        if not is_stored(field):
-            refuse_misspelt(field, kind)
         if kind == "Node":
             node = read_node(field, self.notices)
             self.add_node(node, field)

@@ -79,7 +79,7 @@ class Notices:
 
     def __init__(self) -> None:
         self.caveats: dict[Caveat, None] = {}
-        self._namespace_caveats: dict[tuple[str, Caveat], None] = {}
+        self.namespace_caveats: dict[tuple[str, Caveat], None] = {}
         self.unread_work: set[str] = set()
         """See ``Cluster.unread_work``."""
         self.errors: list[InputError] = []
@@ -100,9 +100,9 @@ class Notices:
         """Return the value that defines a queue or a gang."""
         return self._places.get((of, name))
 
-    def finding(self, field: Field, text: str, kind: str | None = None) -> None:
+    def finding(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
         """Report a fault of the cluster itself, such as a reference to a missing object. It is also a warning."""
-        self.add(field, text, kind or text)
+        self.add(field, text, kind or text, of_key=of_key)
         self._entries[kind or text].is_finding = True
 
     def skipped(
@@ -129,6 +129,12 @@ class Notices:
             self.caveats[caveat] = None
             self.add(field, caveat.text, f"caveat {caveat.subject}")
 
+    def refusal(self, field: Field, caveat: Caveat) -> None:
+        """Attach a caveat about an object that the cluster refuses. It is also a finding."""
+        if caveat not in self.caveats:
+            self.caveats[caveat] = None
+            self.finding(field, caveat.text)
+
     def lost_objects(self, text: str, file: str) -> None:
         """Report objects of a folder that are plainly part of the input, and may be any work. It is also a warning."""
         self.general_caveat(Caveat("lost objects", text, is_about_input=True), file)
@@ -136,14 +142,14 @@ class Notices:
 
     def namespace_caveat(self, namespace: str, field: Field, caveat: Caveat) -> None:
         """Attach a caveat to the gangs of one namespace, which need not be read yet. It is also a warning."""
-        if (namespace, caveat) not in self._namespace_caveats:
-            self._namespace_caveats[namespace, caveat] = None
+        if (namespace, caveat) not in self.namespace_caveats:
+            self.namespace_caveats[namespace, caveat] = None
             self.add(field, caveat.text, f"caveat {caveat.subject}")
 
     def caveats_for(self, gangs: Collection[Application]) -> tuple[Caveat, ...]:
         """Return all caveats. One about a namespace without gangs is kept, but has no effect."""
         found = dict(self.caveats)
-        for namespace, caveat in self._namespace_caveats:
+        for namespace, caveat in self.namespace_caveats:
             own = [replace(caveat, gang=gang.name) for gang in gangs if gang.namespace == namespace]
             found.update(dict.fromkeys(own or [replace(caveat, effects=Effect.NONE)]))
         return tuple(sorted(found))
@@ -174,7 +180,7 @@ class Notices:
     def restore(self, saved: Notices) -> None:
         """Forget what has been reported since ``save``."""
         self.caveats, self._places = dict(saved.caveats), dict(saved._places)
-        self._namespace_caveats, self.unread = dict(saved._namespace_caveats), dict(saved.unread)
+        self.namespace_caveats, self.unread = dict(saved.namespace_caveats), dict(saved.unread)
         self._entries = {key: replace(entry) for key, entry in saved._entries.items()}
 
     def result(self, *, findings_only: bool = False) -> tuple[InputWarning, ...]:

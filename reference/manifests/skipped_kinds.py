@@ -9,7 +9,7 @@ from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.templates import at
-from reference.manifests.dropped_fields import EITHER_WAY, likely_meant
+from reference.manifests.schemas.mistakes import EITHER_WAY, suggestion
 from reference.parsing.document import Field
 
 _POD_KEYS: Final = frozenset({"containers", "container", "image", "sparkConf", "predictor"})
@@ -36,8 +36,17 @@ class SkippedKinds:
         self._kinds: dict[str, Field] = {}
         self._controllers: list[tuple[Field, str]] = []
 
-    def add(self, field: Field, kind: str, known: Collection[str] = ()) -> None:
-        """Skip an object. ``known`` are the kinds of its API group that are read."""
+    def add_unknown(self, field: Field, kind: str, known: Collection[str]) -> None:
+        """Skip an object of a kind that the schemas of its API group lack. ``known`` are those that we read."""
+        if is_stored(field) or is_irrelevant(field, kind):
+            self.add(field, kind)
+            return
+        text = f"skipping the unknown kind {kind}{suggestion(kind, known)}"
+        self._notices.caveat(field, Caveat(kind, text, effects=EITHER_WAY, is_about_input=True))
+        self._notices.unread_work.add(kind)
+
+    def add(self, field: Field, kind: str) -> None:
+        """Skip an object."""
         if is_irrelevant(field, kind):
             return
         if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
@@ -45,10 +54,6 @@ class SkippedKinds:
                 field,
                 Caveat("skipped files", f"{field.document.file} has a {kind}, not objects", effects=Effect.ASSUMES),
             )
-        elif not is_stored(field) and (meant := likely_meant(kind, known)):
-            text = f"skipping the unknown kind {kind} (did you mean {meant}?)"
-            self._notices.caveat(field, Caveat(kind, text, effects=EITHER_WAY, is_about_input=True))
-            self._notices.unread_work.add(kind)
         elif kind in _DEFINITIONS or not _creates_pods(field.mapping().get("spec")):
             self._kinds.setdefault(kind, field)
         elif is_stored(field):  # its pods are read regardless of their owner

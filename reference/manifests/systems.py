@@ -38,6 +38,7 @@ from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.claims import add_stand_ins
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.scheduler_names import HOW_TO_NAME
+from reference.manifests.schemas.doubts import note_manifests
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.workloads import Workload
 from reference.manifests.yunikorn.clock import without_later_times
@@ -175,12 +176,14 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
     notices.caveats.update(dict.fromkeys(disagreements(cluster, builder.collection)))
     notices.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
     notices.caveats.update(dict.fromkeys(unread_caveats(notices.unread.values(), cluster)))
+    has_manifests = note_manifests(builder.collection)
     check_enforcement(builder, cluster)
     note_policies(builder.collection, cluster)
     note_missing_services(builder.collection, cluster, builder.pods)
     return replace(
         cluster,
         node_pools=node_pools,
+        has_unapplied_manifests=has_manifests,
         caveats=notices.caveats_for([each.definition for each in cluster.statuses]),
         unread_work=tuple(sorted(notices.unread_work)),
         ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),

@@ -1,22 +1,38 @@
-"""The rules by which the API server refuses a new pod, or the Job that would create it.
+"""The rules beyond the schemas by which the API server, a webhook or an operator refuses a new workload.
 
-Such a pod fits a node in the model, so each rule is a caveat that keeps an answer from saying that its gang starts.
-Rules that a shortened manifest breaks, such as a missing image, are left out.
+Such a workload fits a node in the model, so each rule is a caveat that keeps an answer from saying that its gang
+starts. For example, a container that requests a GPU must have an equal limit. These are only the refusals that people
+often meet. Those that a shortened manifest causes, such as that of a missing image, are left out.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
+from typing import Final
 
 from reference.cluster import Caveat
 from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.requests import is_pod_level
-from reference.manifests.core.templates import at, mapping_at, section
+from reference.manifests.core.templates import at, mapping_at, section, text_at
 from reference.manifests.quantity import is_fraction
 from reference.manifests.workloads.base import Workload
 from reference.parsing.document import Field
 
-_AMOUNTS = ("requests", "limits")
+_AMOUNTS: Final = ("requests", "limits")
+_DNS_NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
+_LONGEST_DNS_NAME: Final = 253
+_LONGEST_LABEL: Final = 63
+_LONGEST_NAME: Final = {
+    "Job": _LONGEST_LABEL,  # its pods have it as a label
+    "CronJob": 52,  # the name of each Job has 11 more characters
+    "StatefulSet": 52,  # its pods have it in a label, with a hash of 11 characters
+}
+_NAME_A_SERVICE: Final = ("jobset.x-k8s.io", "kubeflow.org", "leaderworkerset.x-k8s.io")
+"""The API groups whose operators name a Service after the workload, which is why they have its stricter rule."""
+_RANDOM_SUFFIX: Final = "abcde"
+"""Stands for the five characters that the API server adds to a ``generateName``."""
 
 
 def pod_refusals(pod: Field) -> Iterator[Caveat]:
@@ -24,7 +40,7 @@ def pod_refusals(pod: Field) -> Iterator[Caveat]:
     spec = section(pod, "spec")
     of_pod = {name for key in _AMOUNTS for name in mapping_at(spec, "resources", key)}
     for name in sorted(name for name in of_pod if not is_pod_level(name)):
-        yield _refusal(
+        yield refusal(
             "spec.resources",
             f"{name} belongs in the resources of a container, not of the pod: "
             "the API server refuses the pod, or by default before 1.34 drops the request",
@@ -36,29 +52,97 @@ def pod_refusals(pod: Field) -> Iterator[Caveat]:
             for name, quantity in section(container, "resources", key).members():
                 if _is_extended(name) and is_fraction(quantity.scalar()):
                     text = f"the API server refuses a container that asks for a fraction of {name}"
-                    yield _refusal("resources", text)
+                    yield refusal("resources", text)
 
 
 def _limit_refusals(holder: Field, what: str) -> Iterator[Caveat]:
-    """A request may be below its limit only for a resource that can be overcommitted."""
+    """Only a resource that can be overcommitted may have a higher limit than its request, or none."""
     for name, request in section(holder, "resources", "requests").members():
-        if (limit := at(holder, "resources", "limits", name)) is None:
+        limit = at(holder, "resources", "limits", name)
+        must_be_equal = _is_extended(name) or name.startswith("hugepages-")
+        if limit is None:
+            if must_be_equal:
+                yield refusal("resources", f"the API server refuses {what} that requests {name} without a limit")
             continue
         excess = amount_of(request, name) - amount_of(limit, name, is_limit=True)
-        must_be_equal = _is_extended(name) or name.startswith("hugepages-")
         if excess > 0 or (excess and must_be_equal):
             relation = "differs from" if must_be_equal else "exceeds"
             fault = f"{name} request of {request.scalar()} {relation} its limit of {limit.scalar()}"
-            yield _refusal("resources", f"the API server refuses {what} whose {fault}")
+            yield refusal("resources", f"the API server refuses {what} whose {fault}")
 
 
-def job_refusals(workload: Workload) -> Iterator[Caveat]:
-    """Yield the refusal of a Job, whether the user submits it or a controller creates it."""
-    if any(pod_set.job_restart_policy == "Always" for pod_set in workload.pod_sets):
-        yield _refusal("restartPolicy", "the API server refuses a Job whose pods have restartPolicy: Always")
+def workload_refusals(workload: Workload) -> Iterator[Caveat]:
+    """Yield the refusals of a workload, and of the Jobs that its controller creates."""
+    yield from workload.refusals
+    if not is_stored(workload.source.field):
+        yield from _spec_refusals(workload.source)
+    policies = {pod_set.job_restart_policy for pod_set in workload.pod_sets}
+    if "Always" in policies:
+        yield refusal("restartPolicy", "the API server refuses a Job whose pods have restartPolicy: Always")
+    elif "" in policies and not is_stored(workload.source.field):
+        text = "the API server refuses a Job whose pods lack restartPolicy: Never or OnFailure"
+        yield refusal("restartPolicy", text)
 
 
-def _refusal(subject: str, text: str) -> Caveat:
+def _spec_refusals(obj: Object) -> Iterator[Caveat]:
+    spec, opening = obj.spec, f"the API server refuses a {obj.kind}"
+    if obj.group == "batch" and text_at(spec, "completionMode") == "Indexed":
+        if spec.get("parallelism") is not None and spec.get("completions") is None:  # without either, both are 1
+            yield refusal("spec.completions", f"{opening} that is Indexed and has parallelism but no completions")
+    if obj.group == "apps":
+        if text_at(spec, "template", "spec", "restartPolicy") not in ("", "Always"):
+            yield refusal("restartPolicy", f"{opening} whose pods have a restartPolicy other than Always")
+        labels = mapping_at(spec, "template", "metadata", "labels")
+        if any(labels.get(key) != value for key, value in mapping_at(spec, "selector", "matchLabels").items()):
+            yield refusal("spec.selector", f"{opening} whose selector does not match the labels of its pods")
+
+
+def name_refusals(obj: Object) -> Iterator[str]:
+    """Yield why the name of a new object is refused. Nodes exist already, whatever the input calls them."""
+    if obj.kind == "Node":
+        return
+    name, prefix = obj.name, text_at(obj.metadata, "generateName")
+    if prefix and name.startswith(prefix):  # the API server shortens the prefix so that the whole is a label
+        name = prefix[: _LONGEST_LABEL - len(_RANDOM_SUFFIX)] + _RANDOM_SUFFIX
+    longest = _LONGEST_NAME.get(obj.kind, _LONGEST_DNS_NAME)
+    subject = f"the name of {obj.kind} {obj.display_name}"
+    if not _DNS_NAME.fullmatch(name):
+        yield f"{subject} must be lower-case letters, digits, hyphens and dots, with a letter or digit at each end"
+    elif len(name) > longest:
+        yield f"{subject} must have at most {longest} characters"
+    elif obj.group in _NAME_A_SERVICE and ("." in name or name[0].isdigit()):
+        yield f"{subject} must begin with a letter, and have no dot"
+    else:
+        excess = max((len(name + suffix) - _LONGEST_LABEL for suffix in _suffixes(obj)), default=0)
+        if excess > 0:
+            yield f"{subject} must have at most {len(name) - excess} characters, because longer names are made from it"
+
+
+def _suffixes(obj: Object) -> Iterator[str]:
+    """Yield what is added to a workload's name to make names that must be labels, such as that of its last pod."""
+    if obj.group in _NAME_A_SERVICE:
+        yield ""
+    if (obj.group, obj.kind) == ("batch", "Job") and text_at(obj.spec, "completionMode") == "Indexed":
+        yield _last_index(obj.spec.get("completions"))
+    elif (obj.group, obj.kind) == ("batch.volcano.sh", "Job"):
+        for task in obj.spec.list_of("tasks"):
+            yield f"-{text_at(task, 'name')}{_last_index(task.get('replicas'))}"
+    elif obj.kind == "MPIJob" and text_at(obj.field, "apiVersion").endswith("/v2beta1"):
+        yield "-worker" + _last_index(at(obj.spec, "mpiReplicaSpecs", "Worker", "replicas"))
+    elif obj.kind == "JobSet":
+        for replicated in obj.spec.list_of("replicatedJobs"):
+            of_job = f"-{text_at(replicated, 'name')}{_last_index(replicated.get('replicas'))}"
+            job_spec = section(replicated, "template", "spec")
+            has_indexes = job_spec.get("completions") and text_at(job_spec, "completionMode") != "NonIndexed"
+            yield f"{of_job}{_last_index(job_spec.get('completions'))}-{_RANDOM_SUFFIX}" if has_indexes else of_job
+
+
+def _last_index(count: Field | None) -> str:
+    return f"-{count.value - 1}" if count and isinstance(count.value, int) and count.value > 0 else "-0"
+
+
+def refusal(subject: str, text: str) -> Caveat:
+    """Return the caveat of a gang whose pods are never created."""
     return Caveat(subject, text, is_about_input=True)
 
 

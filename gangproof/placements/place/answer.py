@@ -12,7 +12,13 @@ from gangproof.placements.json import MOVE, PHASE, SNAPSHOT, SOLUTION, SnapshotS
 from gangproof.placements.launches.answer import best_launches_summary, doubt_notes
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.nodes import node_figure
-from gangproof.placements.wording.placement import caveat_list, incomplete_gangs, placement_tables, release_line
+from gangproof.placements.wording.placement import (
+    caveat_list,
+    incomplete_gangs,
+    placement_tables,
+    release_line,
+    validation_line,
+)
 from reference.errors import plural, sample
 from solver_placement.answer import Phase
 from solver_placement.objectives.amount import AMOUNT, without_resource
@@ -35,6 +41,7 @@ def place_document(result: Placed) -> Iterator[Block]:
     yield caveat_list(result.caveats)
     phases = [(phase.name, phase.value, phase.bound) for phase in result.phases]
     yield Details("The objectives and their bounds", lambda: [Table(("objective", "value", "bound"), phases)])
+    yield validation_line(result.snapshot.has_unapplied_manifests)
     yield release_line(result.release)
 
 

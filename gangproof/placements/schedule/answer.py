@@ -17,6 +17,7 @@ from gangproof.placements.wording.placement import (
     incomplete_gangs,
     placement_tables,
     release_line,
+    validation_line,
 )
 from reference.cluster import total
 from reference.cluster.reasons import CaveatCode
@@ -38,6 +39,7 @@ def schedule_document(result: Scheduled, *, edition: object = None) -> Iterator[
         yield from _fair_shares(result)
     yield from incomplete_gangs(result.snapshot, result.placement)
     yield caveat_list(result.caveats)
+    yield validation_line(result.snapshot.has_unapplied_manifests)
     yield release_line(result.release)
 
 

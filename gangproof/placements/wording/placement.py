@@ -119,6 +119,12 @@ def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:
     return sorted(caveats, key=lambda each: each.effects in (Effect.NONE, Effect.ASSUMES))
 
 
+def validation_line(has_unapplied_manifests: bool) -> Block:
+    """Return a paragraph that says that an API server may refuse manifests for reasons that we do not know."""
+    text = "other validation of new manifests (kubectl apply --dry-run=server)"
+    return Labelled("not checked", text) if has_unapplied_manifests else ""
+
+
 def release_line(release: Release | None) -> Block:
     """Return a last paragraph that names the running and the modelled release."""
     return Labelled("release", str(release)) if release else ""

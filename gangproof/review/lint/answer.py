@@ -9,6 +9,7 @@ from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Section
 from gangproof.output.json_views import At, View, each, texts
 from gangproof.output.text import counted
+from gangproof.placements.wording.placement import validation_line
 from gangproof.review.lint.rules import SOURCES, Finding
 from reference.errors import InputWarning
 
@@ -40,6 +41,7 @@ class Linted(Answer):
     warnings: tuple[InputWarning, ...]
     display_names: Mapping[str, str] = field(default_factory=dict, repr=False)
     """The owners that text shows in place of generated names."""
+    has_unapplied_manifests: bool = field(default=False, kw_only=True, repr=False)
 
     json_format = Json("lint", LINT)
 
@@ -55,3 +57,4 @@ class Linted(Answer):
             first, *others = finding.where
             see_also = [f"see {other}" for other in dict.fromkeys(others)]
             yield Section(f"{first}: {finding.rule.value}", [finding.why, *see_also])
+        yield validation_line(self.has_unapplied_manifests)

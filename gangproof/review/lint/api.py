@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from gangproof.inputs.loading import asks_ray, check_system, paths_of
 from gangproof.review.lint.answer import Linted
-from gangproof.review.lint.rules import cluster_findings, ray_findings
+from gangproof.review.lint.rules import Finding, Rule, cluster_findings, ray_findings
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.progress import shows_progress
 from reference.manifests import load
@@ -23,11 +23,18 @@ def lint(*paths: StrPath, system: str | None = None) -> Linted:
             return _lint_ray(files)
         result = load([*files], require_nodes=False, system=system)
     warnings = tuple(warning for warning in result.warnings if warning not in result.findings)
-    return Linted(cluster_findings(result, files[0]), warnings, result.cluster.display_names())
+    return Linted(
+        findings=cluster_findings(result, files[0]),
+        warnings=warnings,
+        display_names=result.cluster.display_names(),
+        has_unapplied_manifests=result.cluster.has_unapplied_manifests,
+    )
 
 
 def _lint_ray(paths: Sequence[str]) -> Linted:
     from reference.schedulers.ray.cluster_files import read_files
 
     files = read_files(paths)
-    return Linted(tuple(ray_findings(files.cluster)) if files.cluster else (), files.warnings)
+    findings = [*ray_findings(files.cluster)] if files.cluster else []
+    findings += [Finding(Rule.OBJECT, (mistake.field.location,), mistake.text) for mistake in files.mistakes]
+    return Linted(tuple(findings), files.warnings)

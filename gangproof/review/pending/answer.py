@@ -13,7 +13,7 @@ from gangproof.output.answer import first_that_fits
 from gangproof.output.document import Block, Bullets, Details, Headline, Labelled, Lines, Section, Table
 from gangproof.output.document import Status as Tag
 from gangproof.output.text import counted
-from gangproof.placements.wording.placement import caveat_list, release_line
+from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
 from gangproof.review.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
@@ -54,6 +54,7 @@ def pending_document(report: PendingReport, *, verbose: bool = False) -> Iterato
     yield from first_that_fits(report, (_of_size(report, size, verbose) for size in sizes), _MAX_LINES)
     if not report.explanation:
         yield Details("Every pending gang and caveat", lambda: _tables(report))
+    yield validation_line(report.has_unapplied_manifests)
     yield release_line(report.release)
 
 

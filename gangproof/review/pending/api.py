@@ -77,6 +77,7 @@ class PendingReport(Answer):
     samples: tuple[PoolSamples, ...] = ()
     """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
     loops: tuple[EvictionLoop, ...] = ()
+    has_unapplied_manifests: bool = field(default=False, kw_only=True, repr=False)
 
     document = pending_document
     json_format = Json("explain-pending", PENDING)
@@ -141,6 +142,7 @@ def explain_pending(
         release=release_of(read.system, read.release),
         owner=read.owners().get(report.explanation.gang) if report.explanation else None,
         display_names=read.display_names(),
+        has_unapplied_manifests=read.has_unapplied_manifests,
         has_unread_work=bool(read.unread_work) and not (report.pending or report.starting or report.explanation),
     )
 

@@ -11,7 +11,7 @@ from gangproof.analysis.verification import Question
 from gangproof.output.document import Block, Headline, Lines
 from gangproof.output.text import counted
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
-from gangproof.placements.wording.placement import caveat_list, release_line
+from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
 from gangproof.review.causes import cause_sentence, is_same_quota
 from gangproof.review.effects import doubt_list, effect_list
 from gangproof.review.loops import loop_paragraphs, loops_clause
@@ -46,6 +46,7 @@ def what_if_document(result: WhatIf, *, verbose: bool = False) -> Iterator[Block
     if _needs_help(result):
         yield Lines([_NEXT_STEP])
     yield doubt_list(changed, caveats) if changed else caveat_list(result.caveats, caveats)
+    yield validation_line(result.snapshot.has_unapplied_manifests)
     yield release_line(result.release)
 
 

@@ -58,6 +58,8 @@ class RayAnalysis:
         self._lasting.update(self.unknown_holders)
         self.caveats = tuple(release_caveats(self.request, self.reply))
         self._blocked = {each.gang: each.text for each in self.caveats[::-1] if each.code is CaveatCode.RELEASE_BLOCKS}
+        if self.export.mistake:
+            self._blocked = dict.fromkeys((demand.name for demand in self.dynamics.demands), self.export.mistake)
         self._cautious = Forecast(Dynamics(self.request, self._lasting), self._deadline) if self._lasting else None
 
     @cached_property
@@ -109,7 +111,9 @@ class RayAnalysis:
     @property
     def doubt_about_constraint(self) -> str:
         """Why ``request_resources`` may be met although the model says otherwise. Empty if it cannot."""
-        return "" if self.reply.constraint_is_met else self._undeclared(ask for ask, _ in self.request.constraints)
+        if self.reply.constraint_is_met:
+            return ""
+        return self.export.mistake or self._undeclared(ask for ask, _ in self.request.constraints)
 
     def _undeclared(self, bundles: Iterable[ResourceRequest]) -> str:
         return doubt_about(self.request, (name for bundle in bundles for name in bundle.asked))
@@ -156,6 +160,8 @@ class RayAnalysis:
     def fate(self, index: int) -> tuple[Fate, str]:
         """Return the fate of a demand. If it is UNKNOWN, also return why."""
         demand, fate, unknown = self.dynamics.demands[index], self.forecast.fate(index), Fate(Starts.UNKNOWN)
+        if self.export.mistake:
+            return unknown, self.export.mistake
         if fate.starts is not Starts.ALWAYS and (doubt := self._undeclared(demand.bundles)):
             return unknown, doubt
         if fate.starts is Starts.UNKNOWN:

@@ -14,9 +14,9 @@ from reference.manifests.core.admission import admission_caveats, namespace_cave
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
-from reference.manifests.fields import object_caveats, pod_caveats, pod_mistakes, template_caveats
+from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import Notices, PlaceOf
-from reference.manifests.validation import job_refusals, pod_refusals
+from reference.manifests.validation import pod_refusals, workload_refusals
 from reference.parsing.document import Field
 
 
@@ -43,32 +43,35 @@ def note_last_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod
 def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[Part], pods: Sequence[Pod]) -> None:
     """Add the caveats of a gang that is not running."""
     found: list[tuple[Field, Caveat]] = []
+    refusals: list[tuple[Field, Caveat]] = []
     objects, last = {source.number: source} if isinstance(source, Object) else {}, None
     for pod in (pod for pod in pods if pod.is_waiting):
         found += [(pod.source, each) for each in _of_pod(pod, index)]
+        if not is_stored(pod.source):
+            refusals += [(pod.source, caveat) for caveat in pod_refusals(pod.source)]
         if pod.workload is not None and pod.workload is not last:
             last = pod.workload
-            found += [(obj.field, each) for obj in last.embedded for each in object_caveats(obj)]
+            found += [(obj.field, each) for obj in last.embedded for each in object_caveats(obj, last.source)]
             objects[last.source.number] = last.source
-            found += [(last.source.field, each) for each in (*last.caveats, *job_refusals(last))]
+            found += [(last.source.field, each) for each in last.caveats]
+            refusals += [(last.source.field, caveat) for caveat in workload_refusals(last)]
     found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
     if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
         found.append((source.field, Caveat("status", text, effects=Effect.ASSUMES)))
     found += _of_mixed_roles(parts, index.notices)
+    for field, caveat in refusals:
+        index.notices.refusal(field, replace(caveat, gang=gang))
     for field, caveat in found:
         index.notices.caveat(field, replace(caveat, gang=gang))
 
 
 def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
-    yield from pod_caveats(pod.source)
+    yield from pod_caveats(pod.source, pod.workload.source if pod.workload else None)
     yield from pod.claimed.caveats
     if pod.rollout:  # the lifetime of its old pods already puts the answer in doubt
         yield Caveat("rollout", pod.rollout, effects=Effect.NONE)
     if not is_stored(pod.source):
-        if not (pod.workload and is_stored(pod.workload.source.field)):
-            yield from pod_mistakes(pod.source)
-        yield from pod_refusals(pod.source)
         yield from admission_caveats(pod.spec, index)
         yield from namespace_caveats(pod.namespace, {**pod.annotations.raw, **pod.labels.raw}, index)
     if pod.is_template:

@@ -48,9 +48,7 @@ class Index:
 
     def object_at(self, error: InputError) -> Object | None:
         """Return the object that an error points into."""
-        in_file = (
-            obj for each in self._objects.values() for obj in each.values() if obj.field.document.file == error.file
-        )
+        in_file = (obj for obj in self.objects() if obj.field.document.file == error.file)
         around = [obj for obj in in_file if error.where.startswith(obj.field.where)]
         # Paths repeat between JSON values in a row, and "document 1" is a prefix of "document 10".
         before = [obj for obj in around if (obj.field.warning("").line or 0) <= (error.line or 0)]
@@ -78,6 +76,11 @@ class Index:
         names = {singular, f"{singular}s", f"{singular}es", f"{singular.removesuffix('y')}ies"}
         unlisted = (resource.partition(".")[0].lower() for resource in self.unlisted_resources)
         return bool(self.snapshots) and names.isdisjoint(unlisted)
+
+    def objects(self) -> Iterator[Object]:
+        """Yield all objects."""
+        for of_kind in self._objects.values():
+            yield from of_kind.values()
 
     def kinds(self) -> Iterator[tuple[str, str]]:
         """Yield the API group and kind of all objects."""

@@ -6,3 +6,4 @@ from typing import Final
 GROUP: Final = "scheduling.run.ai"
 POD_GROUP: Final = "pod-group-name"
 QUEUE_LABELS: Final = ("kai.scheduler/queue", "runai/queue")
+TOPOLOGY_KIND: Final = ("kai.scheduler", "Topology")

@@ -34,7 +34,7 @@ from reference.manifests.core.pods import Pod
 from reference.manifests.core.releases import Version, is_before
 from reference.manifests.core.shapes import Shape
 from reference.manifests.core.templates import patched, text_at
-from reference.manifests.kai import QUEUE_LABELS, grouper
+from reference.manifests.kai import QUEUE_LABELS, TOPOLOGY_KIND, grouper
 from reference.parsing.document import Field
 
 SUB_GROUP: Final = "kai.scheduler/subgroup-name"
@@ -318,4 +318,8 @@ class KaiGangs:
 
     def _keys(self, level: Field, named: Field | None) -> tuple[str, ...]:
         topology = next((each for each in self.builder.topologies if named and each.name == named.value), None)
+        defined = self.builder.index.find(*TOPOLOGY_KIND, topology.name) if topology else None
+        for stated in defined.spec.list_of("levels") if defined else ():
+            if text_at(stated, "alias") == level.value:
+                level = replace(level, value=text_at(stated, "nodeLabel"))
         return levels_down_to(level, topology, "its Topology is not in the input", self.builder.notices)

@@ -15,13 +15,11 @@ from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import Groups, QueueSystem, System, by_workload
 from reference.manifests.assembly.topologies import read_topologies
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.kai import GROUP, POD_GROUP, QUEUE_LABELS
+from reference.manifests.kai import GROUP, POD_GROUP, QUEUE_LABELS, TOPOLOGY_KIND
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
-
-_TOPOLOGY: Final = ("kai.scheduler", "Topology")
 
 
 def _claims(collection: Contents) -> Callable[[Pod], bool]:
@@ -45,7 +43,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index = builder.index
     # Early releases of KAI use Kueue's Topology kind.
     builder.topologies = read_topologies(
-        index.of(*_TOPOLOGY) or index.of("kueue.x-k8s.io", "Topology"), builder.notices
+        index.of(*TOPOLOGY_KIND) or index.of("kueue.x-k8s.io", "Topology"), builder.notices
     )
     groups = Groups(index.of(GROUP, "PodGroup"))
     members, rest = groups.sort(within_quotas(builder, pods), lambda pod: pod.annotations.raw.get(POD_GROUP))
@@ -83,4 +81,4 @@ def _note_evictions(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         builder.notices.caveat(waiting.source, Caveat("preemption", text, effects=Effect.ASSUMES))
 
 
-KAI: Final = QueueSystem(System.KAI, ((GROUP, "Queue"), (GROUP, "PodGroup"), _TOPOLOGY), _claims, _read)
+KAI: Final = QueueSystem(System.KAI, ((GROUP, "Queue"), (GROUP, "PodGroup"), TOPOLOGY_KIND), _claims, _read)

@@ -14,15 +14,18 @@ from reference.cluster.spreading import SYSTEM_CONSTRAINTS, DefaultConstraints
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.contents import Contents
 from reference.manifests.core.claimed import NO_CLAIMS
+from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.core.templates import text_at
 from reference.manifests.kubernetes import COSCHEDULING, GROUP
 from reference.manifests.quantity import base_name
+from reference.manifests.schemas.doubts import note_configuration
 from reference.parsing.document import Field, ManifestError, embedded_yaml
 from reference.parsing.pruning import REMOVED
 
 KIND: Final = "KubeSchedulerConfiguration"
+_API_GROUP: Final = "kubescheduler.config.k8s.io"
 _FIT: Final = "NodeResourcesFit"
 _BALANCED: Final = "NodeResourcesBalancedAllocation"
 _SPREAD: Final = "PodTopologySpread"
@@ -75,6 +78,7 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
             builder.notices.caveat(stated[1], Caveat("profiles", text, effects=Effect.ASSUMES))
     if chosen not in found:
         return None, set(found)
+    _note_mistakes(found[chosen][0], builder.index)
     for caveat in _caveats(*found[chosen]):
         builder.notices.caveat(found[chosen][1], caveat)
     if any(pod.is_waiting and pod.claimed is not NO_CLAIMS for pod in pods):
@@ -85,6 +89,14 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
                     found[chosen][1], Caveat(name, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS)
                 )
     return _profile(*found[chosen]), set(found)
+
+
+def _note_mistakes(config: Field, index: Index) -> None:
+    """The arguments of each plugin are an object of their own kind, such as NodeResourcesFitArgs."""
+    note_configuration(config, _API_GROUP, KIND, index)
+    for profile in config.list_of("profiles"):
+        for plugin, arguments in _arguments(profile).items():
+            note_configuration(arguments, _API_GROUP, f"{plugin}Args", index)
 
 
 def modelled_scheduler(pods: Sequence[Pod]) -> str:

@@ -21,8 +21,9 @@ from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.claims import apply_claims
-from reference.manifests.kueue.configuration import documents, installed_configuration
-from reference.manifests.kueue.management import Management
+from reference.manifests.kueue.configuration import CONFIGURATION_GROUP, documents, installed_configuration
+from reference.manifests.kueue.management import Management, Unit
+from reference.manifests.schemas.doubts import note_configuration
 
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
@@ -53,10 +54,13 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     from reference.manifests.kueue.gangs import WorkloadReader
     from reference.manifests.kueue.queue_specs import stop_policy
     from reference.manifests.kueue.queues import read_kueue_queues
+    from reference.manifests.kueue.refusals import note_refusals
     from reference.manifests.kueue.submitters import submitter_doubts
 
     index, notices = builder.index, builder.notices
     config = installed_configuration(builder.collection)
+    for document in documents(builder.collection):
+        note_configuration(document, CONFIGURATION_GROUP, "Configuration", index)
     for source, caveat in config.caveats:
         notices.caveat(source, caveat)
     builder.topologies = read_topologies(index.of(GROUP, "Topology"), notices)
@@ -82,6 +86,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     settings = apply_claims(builder, managed, config, settings)
     gangs = WorkloadReader(builder, queues, Flavors(settings), config)
     gangs.read(units)
+    note_refusals(builder.collection, {pod for pod, unit in units.items() if unit is Unit.JOB}, config.release)
     notices.caveats.update(dict.fromkeys(submitter_doubts(builder)))
     builder.settings = replace(builder.settings, kueue=replace(settings, workloads=gangs.workloads()))
     nothing = {queues.queues.paths[name]: missing for name, missing in gangs.uncovered.items() if missing}

@@ -43,6 +43,7 @@ def app_wrapper(obj: Object, index: Index, adapters: Mapping[tuple[str, str], Ad
         finished=finished,
         hold=None if finished else next((each.hold for each in inner if each.hold), None),
         caveats=tuple(caveat for each in inner for caveat in each.caveats),
+        refusals=tuple(refusal for workload in inner for refusal in workload.refusals),
         embedded=tuple(source for each in inner for source in (each.source, *each.embedded)),
     )
 

@@ -53,8 +53,8 @@ class PodSet:
     """Whether their Job has more completions than parallelism."""
     peer_labels: tuple[str, ...] = ()
     """The labels by which the Service and the StatefulSet that its operator creates select these pods."""
-    job_restart_policy: str = ""
-    """If a Job of batch/v1 creates these pods, the ``restartPolicy`` that it states for them."""
+    job_restart_policy: str | None = None
+    """If a Job of batch/v1 creates these pods, the ``restartPolicy`` that it states for them, which may be empty."""
     owner_metadata: Field | None = None
     """The metadata of the Job, ReplicaSet or StatefulSet that owns them. A ReplicaSet gets that of its Deployment."""
     job_parallelism: int = 0
@@ -129,6 +129,8 @@ class Workload:
     hold: Reason | None = None
     """Why the controller cannot create the pods, for example a missing TrainingRuntime."""
     caveats: tuple[Caveat, ...] = ()
+    refusals: tuple[Caveat, ...] = ()
+    """Why its operator refuses it, or does so in some releases."""
     embedded: tuple[Object, ...] = ()
     """The workload objects that its controller creates from templates. Their caveats apply too."""
     controller: Controller = field(default_factory=Controller)

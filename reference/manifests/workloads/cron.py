@@ -10,7 +10,6 @@ from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, texts
 from reference.manifests.core.templates import patched, text_at
-from reference.manifests.dropped_fields import misspelt_below
 from reference.manifests.workloads.base import Adapter, Workload
 from reference.parsing.document import Field
 
@@ -25,15 +24,15 @@ def scheduled(adapter: Adapter, key: str = "jobTemplate", *, copies_labels: bool
         template = cron.field.need("spec", "a spec with a job template").need(key, "a job template")
         if cron.spec.optional("suspend", Field.boolean, False) or is_stored(cron.field):
             return
-        if cron.kind != "CronJob":  # the template is a bare spec
+        # Spark's template is a bare spec, and so is KubeRay's before 1.8.
+        if cron.kind != "CronJob" and template.get("spec") is None:
             template = replace(template, value={"spec": template.mapping()})
         labels = cron.labels() if copies_labels else texts(template.get("metadata"), "labels")
         annotations = {key: text for key, text in cron.annotations().raw.items() if key.startswith("gangproof.dev/")}
         annotations |= texts(template.get("metadata"), "annotations").raw
         metadata = patched(cron.metadata, labels=labels.raw, annotations=annotations)
         for workload in adapter(replace(cron, field=patched(template, metadata=metadata.value)), index):
-            slips = misspelt_below("object", cron.field.value)
-            yield _as_run(replace(workload, caveats=(*workload.caveats, *slips)), cron)
+            yield _as_run(workload, cron)
 
     return next_run
 

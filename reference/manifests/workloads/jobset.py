@@ -166,7 +166,7 @@ def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
             job_size=size,
             job_parallelism=whole_number(job.get("parallelism"), 1),
             runs_in_waves=later_pods(job) > 0,
-            job_restart_policy=restart_policy(template) if replicas else "",
+            job_restart_policy=(restart_policy(template) or "OnFailure") if replicas else None,
             owner_metadata=section(each, "template", "metadata"),
         )
         if has_service:

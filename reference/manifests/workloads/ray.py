@@ -45,6 +45,7 @@ SUBMITTER: Final = {
     "name": "ray-job-submitter",
     "resources": {"requests": {"cpu": "500m", "memory": "200Mi"}, "limits": {"cpu": "1", "memory": "1Gi"}},
 }
+_DEFAULT_SUBMITTER: Final = {"spec": {"containers": [SUBMITTER], "restartPolicy": "Never"}}
 _WAIT_FOR_HEAD: Final = {"name": "wait-gcs-ready", "resources": {"limits": {"cpu": "200m", "memory": "256Mi"}}}
 _SMALL_PLACEHOLDER: Final = Caveat(
     "spec.enableInTreeAutoscaling",
@@ -146,7 +147,7 @@ def _with_name_caveat(workload: Workload, obj: Object) -> Workload:
     """Kueue gives quota to an invalid cluster too, so it stays a waiting gang."""
     if obj.status.mapping() or (refusal := _refused_name(obj)) is None:
         return workload
-    return replace(workload, caveats=(*workload.caveats, Caveat("metadata.name", str(refusal), is_about_input=True)))
+    return replace(workload, refusals=(*workload.refusals, Caveat("metadata.name", str(refusal), is_about_input=True)))
 
 
 def _job_workload(obj: Object, spec: Field | None, mode: str, index: Index) -> Workload:
@@ -155,7 +156,7 @@ def _job_workload(obj: Object, spec: Field | None, mode: str, index: Index) -> W
         spec = extended(spec, ("headGroupSpec", "template", "spec", "containers"), [SUBMITTER])
     submitters: list[PodSet] = []
     if mode == "K8sJobMode":
-        default = obj.spec.child("submitterPodTemplate", {"spec": {"containers": [SUBMITTER]}})
+        default = obj.spec.child("submitterPodTemplate", _DEFAULT_SUBMITTER)
         template = with_labels(obj.spec.get("submitterPodTemplate") or default, _inherited(obj))
         is_reserved = spec is None or _system(obj, spec) == "yunikorn"
         submitter = PodSet("submitter", 1, template, int(is_reserved), starts_late=spec is not None)
@@ -240,11 +241,15 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
         return PodSet(group_name, count, with_port(pod_template(group, labels), "metrics", 8080), minimum, role)
 
     found = [(spec, pod_set("headgroup", "head", spec.need("headGroupSpec", "the head's group"), 1, None))]
+    refusals: list[Caveat] = []
     has_service = any(whole_number(group.get("numOfHosts"), 1) > 1 for group in spec.list_of("workerGroupSpecs"))
     for group in spec.list_of("workerGroupSpecs"):
         group_name = group.need("groupName", "the group's name")
         hosts = 0 if group.optional("suspend", Field.boolean, False) else whole_number(group.get("numOfHosts"), 1) or 1
         least, most = whole_number(group.get("minReplicas"), 0), whole_number(group.get("maxReplicas"), 2**31)
+        if least > most:
+            text = f"KubeRay refuses the group {group_name.name()}, because its minReplicas exceeds its maxReplicas"
+            refusals.append(Caveat("minReplicas", f"{text}; before 1.6, it starts maxReplicas", is_about_input=True))
         replicas = max(min(whole_number(group.get("replicas"), least), most), least)
         is_elastic = system == "yunikorn" or (autoscales and system != "coscheduling")
         pods = pod_set(group_name.name(), "worker", group, replicas * hosts, least * hosts if is_elastic else None)
@@ -273,6 +278,7 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
         selector,
         suspended=spec.optional("suspend", Field.boolean, False),
         caveats=(_SMALL_PLACEHOLDER,) if is_gang and autoscales and system == "yunikorn" else (),
+        refusals=tuple(refusals),
     )
 
 

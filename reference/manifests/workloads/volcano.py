@@ -8,7 +8,6 @@ from typing import Final
 
 from reference.cluster import Caveat, Effect, Resources
 from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Prerequisite, Reaction, either
-from reference.errors import is_typo
 from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
 from reference.manifests.core.mounts import with_shared_claim
@@ -56,8 +55,6 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     pod_sets = unique(((task, _task(obj, task, i)) for i, task in enumerate(tasks)), "task")
     for task in tasks:
         if task.get("replicas") is None and not is_stored(obj.field):
-            if typo := next((key for key in task.mapping() if is_typo(key, "replicas")), None):
-                raise task.invalid(f"a task has no field {typo}, and without replicas it has no pods")
             index.notices.add(task, "a task without replicas has no pods")
     minimum = _min_available(spec, pod_sets)
     resources = min_resources(pod_sets, minimum, index, stated_requests)

@@ -25,10 +25,11 @@ from typing import Final
 from reference.cluster import Caveat
 from reference.cluster.reasons import CaveatCode
 from reference.errors import InputWarning
-from reference.manifests.core.objects import texts, unread
-from reference.manifests.core.templates import at
+from reference.manifests.core.objects import is_stored, texts, unread
+from reference.manifests.core.templates import at, text_at
 from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
+from reference.manifests.schemas.mistakes import Mistake, object_mistakes
 from reference.parsing.document import Field, ManifestError, embedded_json, yaml_fields
 from reference.parsing.files import EmptyFileError, find_files, format_of, has_input_suffix, read_text
 from reference.parsing.reading import read_documents
@@ -117,6 +118,8 @@ class RayFiles:
     """Whether ``cluster`` takes the place of the one in the other files."""
     local: Field | None = None
     """A cluster YAML with the local provider. It lists machines, whose resources only a running Ray knows."""
+    mistakes: list[Mistake] = field(default_factory=list)
+    """Those in the manifests of KubeRay that were never applied."""
 
     @property
     def release(self) -> str:
@@ -250,6 +253,8 @@ def _items(root: Field) -> list[Field]:
 def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
     members = root.mapping(_EXPECTED)
     reader = _Reader(arithmetic, found.notices)
+    if members.get("kind") in ("RayCluster", "RayJob", "RayService") and not found.is_cluster_replaced:
+        _check_manifest(root, found)
     if PRICES in members:
         if found.prices is not None:
             raise root.error("one table of prices", f"a second one (first at {found.prices.location})")
@@ -285,6 +290,13 @@ def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
         raise root.error("one request", f"a second one (first at {found.request.location})")
     else:
         found.request = root
+
+
+def _check_manifest(root: Field, found: RayFiles) -> None:
+    if not is_stored(root):
+        for mistake in object_mistakes(root, "ray.io", text_at(root, "kind")):
+            found.mistakes.append(mistake)
+            found.notices.caveat(mistake.field, mistake.caveat())
 
 
 class _Reader:

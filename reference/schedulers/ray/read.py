@@ -98,6 +98,8 @@ def load_request(
         )
         if doubt := doubt_about_types(request):
             files.notices.caveat(files.cluster.source, Caveat("resources", doubt))
+    if files.mistakes:
+        request = replace(request, export=replace(request.export, mistake=files.mistakes[0].text))
     if files.prices is not None:
         request = replace(request, export=replace(request.export, prices=read_prices(files.prices, request)))
     return request, files

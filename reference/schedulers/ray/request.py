@@ -224,6 +224,8 @@ class Export:
     """Whether the provider tells the autoscaler those resources."""
     prices: Mapping[str, int] = field(default_factory=dict)
     """By node type, in millionths. Ray does not use them."""
+    mistake: str = field(default="", kw_only=True)
+    """A mistake in the manifest of the cluster, because of which its node types may not be the intended ones."""
 
 
 @dataclass(frozen=True, slots=True)

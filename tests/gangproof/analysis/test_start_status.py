@@ -32,7 +32,8 @@ def test_only_a_live_configuration_without_acls_rejects_all(tmp_path, metadata, 
         ({"cpu": "1"}, {"cpu": "1500m"}, True),
         ({GPU: 1}, {GPU: 2}, False),
         ({GPU: 1}, {GPU: "1"}, True),
-        ({GPU: 1}, {}, True),  # it may be shortened
+        ({GPU: 1}, {}, False),
+        ({}, {GPU: 1}, True),
         ({"hugepages-2Mi": "2Mi"}, {"hugepages-2Mi": "4Mi"}, False),
     ],
 )

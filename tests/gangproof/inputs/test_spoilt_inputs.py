@@ -149,7 +149,9 @@ metadata: {name: nightly}
 spec:
   jobTemplate:
     metadata: {labels: {kueue.x-k8s.io/queue-name: q}}
-    spec: {parallelism: 2, template: {spec: {containers: [{name: c, resources: {requests: {cpu: 4}}}]}}}
+    spec:
+      parallelism: 2
+      template: {spec: {restartPolicy: Never, containers: [{name: c, resources: {requests: {cpu: 4}}}]}}
 ---
 apiVersion: batch/v1
 kind: Job

@@ -490,7 +490,7 @@ def test_an_unknown_plugin_may_choose_victims(tmp_path, actions, verdict):
 
 def test_a_simulation_names_what_it_ignores_about_a_gang(tmp_path):
     path = written(tmp_path / "cluster.json", [node(2), job("x", 1, pod={"futureGate": {"a": 1}})])
-    assert "spec.futureGate" in [each.subject for each in simulate_cluster(path, "kubernetes").caveats]
+    assert "spec.template.spec.futureGate" in [each.subject for each in simulate_cluster(path, "kubernetes").caveats]
 
 
 def test_a_volcano_job_takes_no_quota_before_it_is_enqueued(tmp_path):

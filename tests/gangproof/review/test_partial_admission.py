@@ -99,5 +99,6 @@ def test_the_minimum_counts_only_in_the_metadata_of_a_job(tmp_path):
     job_set = obj("jobset.x-k8s.io/v1alpha2", "JobSet", "j", spec=replicated)
     for owner in (queued(in_template), with_minimum(job_set, "3")):
         assert outlooks(cluster(tmp_path, 8, owner)) == {"j": "never"}
-    cron = obj("batch/v1", "CronJob", "j", spec={"schedule": "@daily", "jobTemplate": with_minimum(plain, "3")})
+    run = {key: with_minimum(plain, "3")[key] for key in ("metadata", "spec")}
+    cron = obj("batch/v1", "CronJob", "j", spec={"schedule": "@daily", "jobTemplate": run})
     assert outlooks(cluster(tmp_path, 8, cron)) == {}

@@ -31,7 +31,12 @@ ELSEWHERE = {"nodeSelector": {"pool": "other"}}
 
 
 def kueue_job(size):
-    wanted = {"parallelism": size, "completions": size, "completionMode": "Indexed", "template": {"spec": spec()}}
+    wanted = {
+        "parallelism": size,
+        "completions": size,
+        "completionMode": "Indexed",
+        "template": {"spec": spec(restartPolicy="Never")},
+    }
     return [*kueue_queues(), obj("batch/v1", "Job", "g", {"labels": {"kueue.x-k8s.io/queue-name": "a"}}, spec=wanted)]
 
 

@@ -24,7 +24,7 @@ from tests.helpers.samples import example_count
 
 
 def requesting(**amounts):
-    return {"containers": [{"name": "c", "resources": {"requests": amounts}}]}
+    return {"containers": [{"name": "c", "resources": {"requests": amounts, "limits": amounts}}]}
 
 
 def stray(name, owner="ReplicaSet", **more):

@@ -104,7 +104,7 @@ ZONE, OLD_ZONE = "topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.
         ({OLD_ZONE: "a"}, {ZONE: "a"}, True),
         ({OLD_ZONE: "a"}, {ZONE: "a", OLD_ZONE: "b"}, False),
         ({ZONE: "a", "topology.kubernetes.io/region": "r"}, {ZONE: "a"}, False),
-        ({ZONE: "a__"}, {ZONE: "b"}, True),
+        ({ZONE: "a____c"}, {ZONE: "b"}, True),
     ],
 )
 def test_zone_labels_limit_the_nodes(tmp_path, on_volume, on_node, fits):

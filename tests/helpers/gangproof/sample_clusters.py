@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -48,8 +49,17 @@ def samples() -> dict[str, tuple[list[dict[str, Any]], System | None]]:
 
 
 def read(objects: list[dict[str, Any]], system: System | None) -> Cluster:
-    """Read objects without a file, so that no parser prunes them."""
+    """Read objects without a file, so that no parser prunes them.
+
+    They stand for those of a live cluster, even without a uid, so an unknown key is no mistake.
+    """
     collection = Collection()
     collection.add_document(value_field({"kind": "List", "items": objects}), True)
     collection.finish()
-    return read_cluster(collection, system)
+    cluster = read_cluster(collection, system)
+    mistakes = [caveat for caveat in cluster.caveats if " is no field of " in caveat.text]
+    return replace(
+        cluster,
+        caveats=tuple(caveat for caveat in cluster.caveats if caveat not in mistakes),
+        unread_work=tuple(sorted(set(cluster.unread_work) - {caveat.subject for caveat in mistakes})),
+    )

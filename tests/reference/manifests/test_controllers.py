@@ -135,7 +135,10 @@ def spread(key):
     [
         (workload("apps", "Deployment", template=spread("pod-template-hash")), set()),
         (workload("apps", "StatefulSet", template=spread("apps.kubernetes.io/pod-index")), {"matchLabelKeys"}),
-        (workload("batch", "Job", template={"spec": pod_spec(runtimeClassName="vm")}), {"spec.runtimeClassName"}),
+        (
+            workload("batch", "Job", template={"spec": pod_spec(runtimeClassName="vm", restartPolicy="Never")}),
+            {"spec.runtimeClassName"},
+        ),
         (workload(*JOBSET, managedBy="kueue.x-k8s.io/multikueue"), {"spec.managedBy"}),
         (workload("trainer.kubeflow.org", "TrainJob"), {"spec.volumeClaimPolicies"}),
         (

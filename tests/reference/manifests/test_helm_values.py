@@ -287,7 +287,7 @@ BYPASS = {"name": "yunikornDefaults.admissionController\\.filtering\\.bypassName
     ],
 )
 def test_values_decide_whether_a_plain_pod_reaches_yunikorn(release, expected, tmp_path):
-    spec = {"containers": [{"name": "main", "resources": {"requests": {"cpu": "4"}}}]}
+    spec = {"restartPolicy": "Never", "containers": [{"name": "main", "resources": {"requests": {"cpu": "4"}}}]}
     job = obj("batch/v1", "Job", "tune", spec={"template": {"metadata": {"labels": {"queue": "root.a"}}, "spec": spec}})
     written(tmp_path / "cluster.json", [machine("n1", "a", 8), job, release])
     assert outcome(tmp_path) == expected

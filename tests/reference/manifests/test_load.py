@@ -123,7 +123,8 @@ def test_byte_order_marks_and_windows_lines(write: Write) -> None:
 
 
 def test_other_kinds_are_listed_in_one_warning(load_objects: Callable[..., LoadResult]) -> None:
-    others = [{"kind": kind, "metadata": {"name": "x"}} for kind in ("Widget", "Gadget", "Widget", "FooList")]
+    kinds = ("Widget", "Gadget", "Widget", "FooList")
+    others = [{"apiVersion": "example.com/v1", "kind": kind, "metadata": {"name": "x"}} for kind in kinds]
     result = load_objects(node(), gang(), *others)
     [warning] = [each.text for each in result.warnings if "Gadget" in each.text]
     assert warning.endswith("Widget, Gadget, FooList")

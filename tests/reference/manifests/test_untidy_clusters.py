@@ -28,7 +28,9 @@ def template(annotations=None, labels=None, **spec):
 
 
 def job(*args, **spec):
-    return manifest("batch/v1", "Job", spec={"parallelism": 2, "template": template(*args, **spec)})
+    return manifest(
+        "batch/v1", "Job", spec={"parallelism": 2, "template": template(*args, restartPolicy="Never", **spec)}
+    )
 
 
 def volcano_job(task=None, **spec):
@@ -78,7 +80,8 @@ def test_a_stateful_set_that_starts_in_order_cannot_be_a_gang(policy, holds, loa
 
 @pytest.mark.parametrize(("on_pods", "queue"), [(True, "root.q"), (False, "root.default")])
 def test_volcano_takes_the_queue_of_a_deployment_from_its_pods(on_pods, queue, load_objects):
-    spec = {**APP, "template": template({QUEUE_NAME: "q"} if on_pods else None, schedulerName="volcano")}
+    pods = template({QUEUE_NAME: "q"} if on_pods else None, APP["selector"]["matchLabels"], schedulerName="volcano")
+    spec = {**APP, "template": pods}
     deployment = manifest("apps/v1", "Deployment", "w", {QUEUE_NAME: "q"}, spec=spec)
     result = load_objects(node(), manifest(VOLCANO, "Queue", "q"), deployment)
     assert (result.cluster.applications[0].queue, bool(result.findings)) == (queue, not on_pods)

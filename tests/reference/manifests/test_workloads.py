@@ -3,9 +3,8 @@
 import pytest
 
 from reference.cluster import GangState, ReasonCode, total
-from reference.manifests.fields import TABLE
+from reference.manifests.schemas.table import spec_keys, versions_of
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
-from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.schedulers.ray.cluster_files import read_files
 from tests.helpers.reference.objects import node
@@ -22,7 +21,7 @@ def specs(scheduler=""):
     step = {"metadata": {"labels": {"trainer.kubeflow.org/trainjob-ancestor-step": "trainer"}}}
     jobs = [{"name": "node", "template": {**step, "spec": {"template": template}}}]
     runtime = obj(
-        "trainer.kubeflow.org/v1", "ClusterTrainingRuntime", "r", {"template": {"spec": {"replicatedJobs": jobs}}}
+        "trainer.kubeflow.org/v1alpha1", "ClusterTrainingRuntime", "r", {"template": {"spec": {"replicatedJobs": jobs}}}
     )
     spark = {"driver": {"schedulerName": scheduler}, "executor": {"schedulerName": scheduler, "instances": 2}}
     return runtime, {
@@ -48,7 +47,7 @@ def specs(scheduler=""):
 
 
 def workload(group, kind, **more):
-    return obj(f"{group}/v1", kind, "w", {**specs()[1][group, kind], **more})
+    return obj(f"{group}/{next(iter(versions_of(group, kind)))}", kind, "w", {**specs()[1][group, kind], **more})
 
 
 def requested(cluster):
@@ -183,9 +182,10 @@ enableServiceLinks preemptionPolicy overhead topologySpreadConstraints setHostna
 resourceClaims resources hostnameOverride workloadRef schedulingGroup evictionResponders"""
 
 
-def test_the_field_table_covers_pod_spec_and_every_kind():
-    assert TABLE["", "Pod"].names() == set(POD_SPEC.split())
-    assert {(group, RUN_KINDS.get(kind, kind)) for group, kind in ADAPTERS} <= TABLE.keys()
+def test_the_schemas_cover_pod_spec_and_every_kind():
+    """A key that a new release adds to pods counts as harmless, so decide whether it is before you add it here."""
+    assert spec_keys("", "Pod") == set(POD_SPEC.split())
+    assert all(spec_keys(group, kind) for group, kind in ADAPTERS)
 
 
 @pytest.mark.parametrize(

@@ -161,7 +161,7 @@ PARTS: Final[dict[tuple[str, str], tuple[Struct, Struct]]] = {
     ),
     ("kueue.x-k8s.io", "Topology"): (_TOPOLOGY, only()),
     ("kueue.x-k8s.io", "Workload"): (_WORKLOAD, _WORKLOAD_STATUS),
-    ("kai.scheduler", "Topology"): (_TOPOLOGY, only()),
+    ("kai.scheduler", "Topology"): (fields(levels=fields(nodeLabel=KEY, alias=KEY)), only()),
     ("scheduling.run.ai", "Queue"): (
         fields("priority", parentQueue=NAME, resources=Map(VALUE, fields("quota limit overQuotaWeight"))),
         only(),

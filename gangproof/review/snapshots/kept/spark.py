@@ -11,6 +11,7 @@ from typing import Final
 from gangproof.review.snapshots.kept.pods import ANNOTATIONS, CONTAINER, LABELS, POD_SPEC, TEMPLATE, VOLUME
 from gangproof.review.snapshots.rules import (
     AMOUNTS,
+    KEY,
     NAME,
     PRESENCE,
     RESOURCE,
@@ -99,6 +100,7 @@ _DRIVER_OR_EXECUTOR: Final = fields(
 
 SPARK_APPLICATION: Final = fields(
     "type mode suspend memoryOverheadFactor",
+    managedBy=KEY,
     batchScheduler=SCHEDULER,
     driver=_DRIVER_OR_EXECUTOR,
     executor=_DRIVER_OR_EXECUTOR,

@@ -18,7 +18,7 @@ from gangproof.review.snapshots.collect import collected_kinds
 from gangproof.review.snapshots.kept import KINDS, configuration, rule_of
 from gangproof.review.snapshots.redact import redact, redacting
 from gangproof.review.snapshots.rules import PRESENCE, Rule, Struct
-from reference.manifests.fields import TABLE
+from reference.manifests.fields import NOT_MODELLED
 from reference.parsing import document
 from reference.parsing.document import Field
 from reference.parsing.pruning import REMOVED
@@ -36,6 +36,7 @@ NOT_IN_A_CLUSTER = {"items", "continue", "nodeID", "resource_version", "names"}
 """Keys by which the readers recognise other forms of input."""
 NOT_IN_THE_API = re.compile(
     r"SparkApplication\.spec\.(kubernetes|memory|\w+\.(resource|pyspark)\..*)|Workload.status.running"
+    r"|the configuration with tiers.apiVersion"
 )
 """Shared helpers try these before the fields that exist."""
 
@@ -121,13 +122,13 @@ def test_every_key_in_the_source_of_a_reader_is_in_the_keep_list() -> None:
     assert not dropped, f"{HOW}: {dropped}"
 
 
-def test_every_kind_and_every_modelled_field_has_a_rule() -> None:
+def test_every_kind_and_every_field_with_a_caveat_has_a_rule() -> None:
     assert set(collected_kinds()) <= KINDS.keys(), HOW
     dropped = []
-    for kind, row in TABLE.items():
+    for kind, fields in NOT_MODELLED.items():
         # A caveat needs the value of PATH=VALUE, and otherwise only the name of the last step.
-        steps = [p.partition("=")[0].split(".") if "=" in p else p.split(".")[:-1] for p in row.not_modelled]
-        for path in (*(each.split(".") for each in row.modelled.split()), *steps):
+        steps = [p.partition("=")[0].split(".") if "=" in p else p.split(".")[:-1] for p in fields]
+        for path in steps:
             rule = KINDS[kind].member("spec")
             for step in path:
                 rule = rule and rule.member(step)
@@ -147,7 +148,7 @@ def secret_fields(secret: str) -> dict[str, Any]:
 
 USER_KEYED = re.compile(
     r"(?i).*(labels|selector|requests|limits|ReplicaSpecs|minTaskMember|flavors|podFixed|hard|used|allocatable|capacity"
-    r"|capability|deserved|resource|resources|min|max|defaultRequest|overhead|disruptedPods)"
+    r"|capability|deserved|resource|resources|min|max|defaultRequest|overhead|disruptedPods|volumeAttributes)"
 )
 
 

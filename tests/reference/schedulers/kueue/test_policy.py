@@ -199,7 +199,8 @@ def test_the_validator_checks_reservations(
 
 def job(name: str, pods: int, labels: Object | None = None, **spec: Any) -> Object:
     metadata = {"name": name, "labels": {"kueue.x-k8s.io/queue-name": "q"} if labels is None else labels}
-    own = {"parallelism": pods, "suspend": labels is None, "template": {"spec": pod_spec({"cpu": 1}, **spec)}}
+    template = {"spec": pod_spec({"cpu": 1}, **spec) | {"restartPolicy": "Never"}}
+    own = {"parallelism": pods, "suspend": labels is None, "template": template}
     return {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": own}
 
 

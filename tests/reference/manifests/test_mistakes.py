@@ -1,0 +1,293 @@
+"""Keys are judged by upstream's schemas, and the refusals that people meet put a gang in doubt."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+import gangproof
+from reference.manifests.collect import known_kinds
+from reference.manifests.fields import NOT_MODELLED
+from reference.manifests.schemas.table import table, versions_of
+from tests.helpers.gangproof.review_objects import obj, written
+from tests.helpers.reference.upstream_schemas import read_folder
+
+Object = dict[str, Any]
+GPU = "nvidia.com/gpu"
+NODE = obj("v1", "Node", "n1", status={"allocatable": {"cpu": "64", "memory": "99Gi", GPU: "8", "pods": "99"}})
+KUEUE = "kueue.x-k8s.io/v1beta2"
+IN_QUEUE = {"labels": {"kueue.x-k8s.io/queue-name": "team"}}
+QUOTAS = [{"name": name, "nominalQuota": "99Gi"} for name in ("cpu", "memory", GPU)]
+GROUP = {"coveredResources": ["cpu", "memory", GPU], "flavors": [{"name": "plain", "resources": QUOTAS}]}
+QUEUES = [
+    obj(KUEUE, "ResourceFlavor", "plain"),
+    obj(KUEUE, "ClusterQueue", "lab", spec={"namespaceSelector": {}, "resourceGroups": [GROUP]}),
+    obj(KUEUE, "LocalQueue", "team", spec={"clusterQueue": "lab"}),
+]
+
+
+def template(container: Object | None = None, **spec: Any) -> Object:
+    main = {"name": "main", "image": "train", "resources": {"limits": {GPU: 1}}, **(container or {})}
+    return {"spec": {"restartPolicy": "Never", "containers": [main], **spec}}
+
+
+def job(pods: Object | None = None, name: str = "train", metadata: Object | None = None, **spec: Any) -> Object:
+    return obj("batch/v1", "Job", name, metadata or {}, spec={"template": pods or template(), **spec})
+
+
+def deployment(pods: Object, selected: str = "web") -> Object:
+    labelled = pods | {"metadata": {"labels": {"app": "web"}}}
+    return obj(
+        "apps/v1", "Deployment", "web", spec={"selector": {"matchLabels": {"app": selected}}, "template": labelled}
+    )
+
+
+def job_set(name: str) -> Object:
+    replicated = {"name": "workers", "template": {"spec": {"completions": 1, "template": template(restartPolicy=None)}}}
+    return obj("jobset.x-k8s.io/v1alpha2", "JobSet", name, spec={"replicatedJobs": [replicated]})
+
+
+def ray_cluster(group: Object | None = None, **spec: Any) -> Object:
+    pods = template({"resources": {"limits": {"cpu": 1, GPU: 1}}})
+    workers = {"groupName": "gpu", "replicas": 2, "minReplicas": 2, "maxReplicas": 2, "template": pods, **(group or {})}
+    return {"headGroupSpec": {"template": pods}, "workerGroupSpecs": [workers], **spec}
+
+
+def ray_job(cluster: Object | None = None, metadata: Object | None = None, **spec: Any) -> Object:
+    own = {"shutdownAfterJobFinishes": True, "rayClusterSpec": cluster or ray_cluster(), **spec}
+    return obj("ray.io/v1", "RayJob", "train", metadata or {}, spec=own)
+
+
+def doubts(folder: Path, *objects: Object) -> dict[str, str]:
+    return dict(gangproof.schedule(written(folder / "cluster.json", [NODE, *objects])).doubts)
+
+
+def stored(manifest: Object) -> Object:
+    return manifest | {"metadata": manifest["metadata"] | {"uid": "1"}}
+
+
+def with_each_key_renamed(value: Any) -> Iterator[Any]:
+    """Yield a copy for each key below ``value``. The new name resembles no valid one."""
+    members = value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
+    for key, member in members:
+        if isinstance(key, str) and key not in ("cpu", GPU):
+            yield {"zzz" if other == key else other: kept for other, kept in value.items()}
+        for changed in with_each_key_renamed(member):
+            whole = copy.copy(value)
+            whole[key] = changed
+            yield whole
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("manifest", [ray_job(), job(template(tolerations=[{"operator": "Exists"}]), parallelism=2)])
+def test_no_renamed_key_leaves_a_confident_answer(tmp_path: Path, manifest: Object) -> None:
+    assert not doubts(tmp_path, manifest)
+    for spec in with_each_key_renamed(manifest["spec"]):
+        with contextlib.suppress(gangproof.InputError):  # a key that the reader needs is now missing
+            assert doubts(tmp_path, manifest | {"spec": spec}), spec
+
+
+REFUSED = {
+    "workerGroupSpec": ray_job({"headGroupSpec": {"template": template()}, "workerGroupSpec": []}),
+    "env.value": job(template({"env": [{"name": "EPOCHS", "value": 8}]})),
+    "args": obj("v1", "Pod", "train", **template({"args": "--epochs 8"})),
+    "imagePullPolicy": job(template({"imagePullPolicy": "always"})),
+    "limits.cpu": ray_job(ray_cluster({"template": template({"resources": {"limits": {"cpu": 0.5}}})})),
+    "apiVersion": job() | {"apiVersion": "batch/v2"},
+    "without a limit": job(template({"resources": {"requests": {GPU: 1}}})),
+    "lack restartPolicy": job(template(restartPolicy=None)),
+    "lack restartPolicy: Never": ray_job(submitterPodTemplate=template(restartPolicy=None)),
+    "other than Always": deployment(template()),
+    "selector": deployment(template(restartPolicy="Always"), selected="other"),
+    "no completions": job(completionMode="Indexed", parallelism=2),
+    "lower-case": job(name="my_train"),
+    "at most 63": job(name="a" * 64),
+    "at most 61": job(name="a" * 62, completionMode="Indexed", completions=2),
+    "at most 45": job_set("a" * 46),
+    "begin with a letter": job_set("7b"),
+    "containers.name": job(template({"name": "Main"})),
+    "labels.model": job(metadata={"labels": {"model": "meta/llama"}}),
+    "minReplicas": ray_job(ray_cluster({"minReplicas": 3})),
+    "shutdownAfterJobFinishes": ray_job(metadata=IN_QUEUE, shutdownAfterJobFinishes=False),
+    "enableInTreeAutoscaling": ray_job(ray_cluster(enableInTreeAutoscaling=True), IN_QUEUE),
+    "named head": ray_job(ray_cluster({"groupName": "head"}), IN_QUEUE),
+    "clusterSelector": ray_job(metadata=IN_QUEUE, clusterSelector={"ray.io/cluster": "shared"}),
+}
+
+
+@pytest.mark.parametrize("cause", REFUSED)
+def test_a_refused_manifest_is_in_doubt_and_a_finding(tmp_path: Path, cause: str) -> None:
+    other = job(name="other", metadata=IN_QUEUE)
+    [(gang, doubt)] = doubts(tmp_path, *QUEUES, REFUSED[cause], other).items()
+    assert cause in doubt
+    assert gang != "default/other"
+    assert any(cause in finding.why for finding in gangproof.lint(tmp_path / "cluster.json").findings)
+
+
+SPARK = {"type": "Python", "driver": {"cores": 1}, "executor": {"instances": 1}}
+
+
+@pytest.mark.parametrize(
+    "manifest",
+    [
+        job(template({"resources": {"limits": {"cpu": 0.5}}, "readinessProbe": {"httpGet": {"port": "http"}}})),
+        job(name="a" * 63),
+        job(metadata={"name": None, "generateName": "a" * 70}),
+        job_set("a" * 45),
+        deployment(template(restartPolicy=None)),
+        ray_job(shutdownAfterJobFinishes=False),
+        ray_job(metadata=IN_QUEUE),
+        obj(
+            "sparkoperator.k8s.io/v1beta2",
+            "SparkApplication",
+            "pi",
+            spec=SPARK | {"managedBy": "sparkoperator.k8s.io/spark-operator"},
+        ),
+        stored(job(template({"newerField": True}, restartPolicy=None))),
+    ],
+)
+def test_a_valid_manifest_is_not_in_doubt(tmp_path: Path, manifest: Object) -> None:
+    assert not doubts(tmp_path, *QUEUES, manifest)
+
+
+def test_yaml_is_typed_as_kubectl_types_it(tmp_path: Path) -> None:
+    pods = template({"tty": "TTY"}, volumes=[{"name": "code", "configMap": {"defaultMode": "MODE"}}])
+    text = yaml.safe_dump_all([NODE, job(pods)]).replace("MODE", "0755")
+    for spelling, is_valid in (("yes", True), ("'yes'", False)):
+        path = tmp_path / f"{is_valid}.yaml"
+        path.write_text(text.replace("TTY", spelling))
+        assert (not gangproof.schedule(path).doubts) is is_valid
+
+
+def test_a_newer_field_of_a_live_object_is_a_doubt_but_no_finding(tmp_path: Path) -> None:
+    assert "newer" in doubts(tmp_path, stored(job(futureRule=True)))["default/train"]
+    assert not gangproof.lint(tmp_path / "cluster.json").findings
+
+
+@pytest.mark.parametrize(
+    ("other", "in_doubt"),
+    [
+        (obj("v1", "ResourceQuota", "q", {"namespace": "a"}, spec={"limits": {GPU: 0}}), {"a/train"}),
+        (obj("v1", "Node", "n2", spec={"cordoned": True}, status=NODE["status"]), {"a/train", "b/train"}),
+        (obj("v1", "Pod", "web", **template({"limits": {GPU: 8}}, nodeName="n1")), {"a/train", "b/train"}),
+        (obj("v1", "Quota", "q"), {"a/train", "b/train"}),
+        (obj("v1", "ReplicationController", "q"), set()),
+    ],
+)
+def test_a_mistake_in_another_object_concerns_the_gangs_that_it_can_affect(
+    tmp_path: Path, other: Object, in_doubt: set[str]
+) -> None:
+    jobs = [job(metadata={"namespace": namespace}) for namespace in "ab"]
+    assert doubts(tmp_path, *jobs, other).keys() == in_doubt
+
+
+def test_a_mistake_that_leaves_no_pods_is_a_doubt(tmp_path: Path) -> None:
+    tasks = [{"name": "worker", "count": 99, "template": template()}]
+    assert doubts(tmp_path, obj("batch.volcano.sh/v1alpha1", "Job", "train", spec={"tasks": tasks}))
+
+
+KUBE_SCHEDULER = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
+KUEUE_CONFIGURATION = {"apiVersion": "config.kueue.x-k8s.io/v1beta2", "kind": "Configuration"}
+FIT = {"name": "NodeResourcesFit", "args": {"KEY": {"type": "MostAllocated"}}}
+TIERS = [{"plugins": [{"name": "gang", "KEY": True}, {"name": "predicates"}]}]
+
+
+@pytest.mark.parametrize(
+    ("configuration", "valid_key", "work"),
+    [
+        (KUBE_SCHEDULER | {"KEY": []}, "profiles", [job()]),
+        (KUBE_SCHEDULER | {"profiles": [{"pluginConfig": [FIT]}]}, "scoringStrategy", [job()]),
+        (KUEUE_CONFIGURATION | {"KEY": {}}, "waitForPodsReady", [*QUEUES, job(metadata=IN_QUEUE)]),
+        ({"actions": "enqueue, allocate", "tiers": TIERS}, "enableJobReady", [job(template(schedulerName="volcano"))]),
+    ],
+)
+def test_an_unknown_key_of_a_new_configuration_is_a_doubt(
+    tmp_path: Path, configuration: Object, valid_key: str, work: list[Object]
+) -> None:
+    def config_map(key: str) -> Object:
+        text = json.dumps(configuration).replace("KEY", key)
+        return obj("v1", "ConfigMap", "scheduler", data={"volcano-scheduler.conf" if "tiers" in text else "c": text})
+
+    assert not doubts(tmp_path, config_map(valid_key), *work)
+    assert "zzz" in doubts(tmp_path, config_map("zzz"), *work)["default/train"]
+    assert not doubts(tmp_path, stored(config_map("zzz")), *work)
+
+
+def test_a_mistake_in_a_ray_cluster_leaves_its_demand_unknown(tmp_path: Path) -> None:
+    cluster = ray_cluster(enableInTreeAutoscaling=True)
+    cluster["workers"] = cluster.pop("workerGroupSpecs")
+    manifest, demand = tmp_path / "cluster.json", tmp_path / "demand.json"
+    manifest.write_text(json.dumps(obj("ray.io/v1", "RayCluster", "ray", spec=cluster)))
+    gangs = [{"id": f"of-{size}", "strategy": "PACK", "bundles": [{"GPU": 1}] * size} for size in (1, 2)]
+    demand.write_text(json.dumps({"gangs": gangs}))
+    pending = gangproof.explain_pending([manifest, demand]).pending
+    assert [diagnosis.outlook.value for diagnosis in pending] == ["unknown", "unknown"]
+    assert gangproof.lint(manifest).exit_status == 1
+
+
+@pytest.mark.parametrize("command", [gangproof.schedule, gangproof.explain_pending, gangproof.lint])
+def test_only_an_answer_about_new_manifests_says_that_validation_is_left_out(tmp_path: Path, command: Any) -> None:
+    assert "--dry-run" in str(command(written(tmp_path / "new.json", [NODE, job()])))
+    assert "--dry-run" not in str(command(written(tmp_path / "live.json", [NODE, stored(job())])))
+
+
+@pytest.mark.parametrize("has_spec", [False, True])
+def test_both_forms_of_a_ray_cron_job_are_read(tmp_path: Path, has_spec: bool) -> None:
+    run = {"metadata": IN_QUEUE, "spec": ray_job()["spec"]} if has_spec else ray_job()["spec"]
+    cron = obj("ray.io/v1", "RayCronJob", "train", spec={"schedule": "@daily", "jobTemplate": run})
+    answer = gangproof.schedule(written(tmp_path / "cluster.json", [NODE, *QUEUES, cron]))
+    [gang] = answer.snapshot.applications
+    assert sum(group.max_pods for group in gang.task_groups if group.min_resource.amount(GPU)) == 3
+    assert (gang.queue == "root.lab", answer.doubts) == (has_spec, {})
+
+
+@pytest.mark.parametrize("level", ["example.com/rack", "rack"])
+def test_kai_names_a_level_by_its_label_or_its_alias(tmp_path: Path, level: str) -> None:
+    node = NODE | {"metadata": {"name": "n1", "labels": {"example.com/rack": "a"}}}
+    levels = [{"nodeLabel": "example.com/rack", "alias": "rack"}]
+    near = {"topology": "racks", "requiredTopologyLevel": level}
+    group = {"minMember": 1, "queue": "team", "markUnschedulable": True, "topologyConstraint": near}
+    member = {"annotations": {"pod-group-name": "train"}}
+    objects = [
+        obj("kai.scheduler/v1alpha1", "Topology", "racks", spec={"levels": levels}),
+        obj("scheduling.run.ai/v2", "Queue", "team", spec={"resources": {"gpu": {"quota": -1, "limit": -1}}}),
+        obj("scheduling.run.ai/v2alpha2", "PodGroup", "train", spec=group),
+        obj("v1", "Pod", "train-0", member, **template(schedulerName="kai-scheduler")),
+    ]
+    cluster = gangproof.load(written(tmp_path / "cluster.json", [node, *objects])).cluster
+    assert [constraint.keys for constraint in cluster.applications[0].topology] == [("example.com/rack",)]
+    assert not [caveat for caveat in cluster.caveats if caveat.is_about_input]
+
+
+def test_the_table_has_each_kind_that_is_read_and_each_field_that_is_not_modelled() -> None:
+    assert [kind for kind in known_kinds() if not versions_of(*kind)] == [("cloud.google.com", "ComputeClass")]
+    for (group, kind), fields in NOT_MODELLED.items():
+        for field in fields if group != "kubeflow.org" else ():  # its kinds share one list
+            types = list(versions_of(group, kind).values())
+            for key in ("spec", *field.partition("=")[0].split(".")):
+                members = [table().structs.get(name.lstrip("[]"), {}) for name in types]
+                types = [struct[key] for struct in members if key in struct]
+            assert types, (kind, field)
+
+
+def test_the_generator_merges_the_releases_of_a_kind(tmp_path: Path) -> None:
+    releases = {
+        "v1": {"size": {"type": "integer"}, "mode": {"type": "string", "enum": ["A"]}},
+        "v2": {"hosts": {"type": "array", "items": {"type": "string"}}, "mode": {"type": "string", "enum": ["B"]}},
+    }
+    for release, properties in releases.items():
+        schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": properties}}}
+        versions = [{"name": "v1", "schema": {"openAPIV3Schema": schema}}]
+        definition = {"spec": {"group": "example.com", "names": {"kind": "Run"}, "versions": versions}}
+        (tmp_path / "project" / release).mkdir(parents=True)
+        (tmp_path / "project" / release / "runs.yaml").write_text(json.dumps(definition))
+    merged = read_folder(tmp_path)
+    run = merged.structs[merged.kinds["example.com", "Run"]["v1"]]
+    assert merged.structs[run["spec"]] == {"size": "integer", "mode": "=A|=B", "hosts": "[]text"}
