@@ -7,11 +7,11 @@ import runpy
 from pathlib import Path
 
 import gangproof
-from gangproof.designs.drivers.runs import Run
-from gangproof.designs.drivers.vocabulary import Vocabulary
+from gangproof.designs.drivers.connecting import connect
 from gangproof.runtime.user_files import neighbours_in
+from model.driving.runs import Run
+from model.driving.vocabulary import Vocabulary
 from model.language import Machine, Sort, require
-from reference.external.drivers import connect
 
 EXAMPLE = Path(__file__).resolve().parents[1] / "examples" / "own-driver"
 INPUTS = 30_000

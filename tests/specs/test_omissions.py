@@ -5,12 +5,12 @@ from dataclasses import replace
 import pytest
 
 import gangproof
+from gangproof.designs.drivers.connecting import connect
 from gangproof.designs.drivers.reference import reference_driver
 from gangproof.designs.drivers.reference.scopes import SCOPES, scopes_of
-from gangproof.designs.drivers.runs import Kind, Run
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from gangproof.designs.specs import Instance
-from reference.external.drivers import connect
+from model.driving.runs import Kind, Run
+from model.driving.vocabulary import Vocabulary
 from reference.schedulers.ray.autoscaler import Autoscaler
 from reference.schedulers.ray.instance_manager.subscribers import RayInstaller, RayStopper
 from reference.schedulers.volcano.scheduler import Scheduler

@@ -10,13 +10,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof.designs.blocks import spec_line
-from gangproof.designs.drivers.failures import Failure
-from gangproof.designs.drivers.flaws import ROUNDS
-from gangproof.designs.drivers.untaken import Untaken
-from gangproof.designs.drivers.vocabulary import call_text
 from gangproof.designs.guards import guard_blocks
 from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table, edited
 from gangproof.output.text import NO_BREAK, counted
+from model.driving.failures import Failure
+from model.driving.flaws import ROUNDS
+from model.driving.untaken import Untaken
+from model.driving.vocabulary import call_text
 from model.parameters.tuples import is_numeric
 from model.results.trace import Evidence, NamedState, Trace, show
 from model.results.trace_blocks import run_of
@@ -24,7 +24,8 @@ from model.results.wording import format_values, listed, listed_briefly
 from specs._support.subjects import subject_of
 
 if TYPE_CHECKING:
-    from gangproof.designs.drivers.result import DrawnSets, FuzzedDriver, Played
+    from gangproof.designs.drivers.result import DrawnSets, FuzzedDriver
+    from model.driving.playing import Played
 
 _MAX_ROWS: Final = 40
 _FEW: Final = 10

@@ -9,23 +9,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
-from gangproof.designs.drivers import playing
 from gangproof.designs.drivers.awareness import check_receives
-from gangproof.designs.drivers.counterexamples import Counterexample, Replayable, at_stored_set, to_replay
-from gangproof.designs.drivers.declined import kind_text
+from gangproof.designs.drivers.counterexamples import Replayable, at_stored_set, check_playable, to_replay
 from gangproof.designs.drivers.drawing import Drawing, Shares, default_inputs, shares_for_a_flaw, shares_of
-from gangproof.designs.drivers.failures import Failure, Saved
-from gangproof.designs.drivers.flaws import Flaw, other_properties, unshown_reason
 from gangproof.designs.drivers.reference import REFERENCE
 from gangproof.designs.drivers.reference.scopes import scopes_of
-from gangproof.designs.drivers.replaying import replayed
-from gangproof.designs.drivers.result import FuzzedDriver, Played
-from gangproof.designs.drivers.runs import Kind
-from gangproof.designs.drivers.search import Search
+from gangproof.designs.drivers.result import FuzzedDriver
 from gangproof.designs.drivers.sets import Sets
-from gangproof.designs.drivers.shrinking import Shrinker
 from gangproof.designs.drivers.subject import Subject
-from gangproof.designs.drivers.untaken import reasons
 from gangproof.designs.specs import (
     Instance,
     Spec,
@@ -42,11 +33,22 @@ from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
 from model.conform.candidates import BudgetSpent
+from model.driving import playing
+from model.driving.declined import kind_text
+from model.driving.failures import Failure, Saved
+from model.driving.flaws import Flaw, other_properties, unshown_reason
+from model.driving.playing import Counterexample, Played
+from model.driving.protocol import Crash
+from model.driving.replaying import replayed
+from model.driving.runs import Kind
+from model.driving.search import Search
+from model.driving.shrinking import Shrinker
+from model.driving.untaken import reasons
 from model.language import Machine
 from model.parameters.tuples import is_numeric
+from model.results.doubts import first_doubt
 from model.results.verdict import changed
 from reference.external.calls import quietly
-from reference.external.errors import PolicyError
 
 _SHORT_RUN: Final = 10
 """Fewer inputs in a run hardly get a job started and finished."""
@@ -85,7 +87,7 @@ def fuzz_driver(
     """
     deadline = Deadline(time_limit)
     refuse_parameters(spec, parameters)
-    stored = None if replay is None else to_replay(replay, playing.unplayable(machine(spec)))
+    stored = None if replay is None else to_replay(replay, machine(spec))
     if draws and stored:
         raise UsageError("`draws` cannot be combined with `replay`")
     if inputs is not None and isinstance(stored, Saved):
@@ -106,7 +108,7 @@ def fuzz_driver(
 
     ignored = set(names_of(ignore))
     if isinstance(stored, Counterexample):
-        playing.check_playable(built, stored)
+        check_playable(built, stored)
         if stored.violated in ignored:
             raise UsageError(f"`ignore` has {stored.violated}, which is the property of the counterexample")
     subject = Subject(
@@ -186,7 +188,7 @@ class _Test:
         self._update(sought=name, unchecked=other_properties(self._subject.machine, name))
         try:
             first = self._subject.first_search()
-        except PolicyError as error:
+        except Crash as error:
             played = Played(len(counterexample.steps), other_failure=str(error))
             self._update(played=played, reason="the driver failed before its first reply")
             return
@@ -220,6 +222,8 @@ class _Test:
             never = [name for name, count in covered.items() if not count]
             declined = counts.acceptance.declined_actions
             self._update(untaken=reasons(result.machine, never, declined, counts.inputs, self._subject.is_late))
+        if self._has_passed and first_doubt(result.machine.warnings) is not None:
+            self._update(reason="the spec has a likely slip, and so may allow too much")
         return replace(
             self._result,
             runs=counts.runs,
@@ -240,7 +244,7 @@ class _Test:
     def _start(self, unchecked: tuple[str, ...]) -> Search | None:
         try:
             search = self._subject.first_search(unchecked)
-        except PolicyError as error:
+        except Crash as error:
             self._update(failure=Failure(Kind.of(error), str(error)))
             return None
         self._update(unobserved=search.words.unobserved, unchecked=unchecked)

@@ -15,18 +15,18 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from gangproof.designs.drivers.runs import Run
-from gangproof.designs.drivers.search import Search
 from gangproof.designs.drivers.sets import Sets
 from gangproof.designs.drivers.subject import Subject
 from gangproof.designs.specs import Instance
 from gangproof.runtime.errors import FileError
 from model.conform.candidates import BudgetSpent
+from model.driving.protocol import Misfit
+from model.driving.runs import Run
+from model.driving.search import Search
 from model.parameters.points import Point, value_of
 from model.parameters.tuples import fitted, is_numeric
 from model.results.verdict import changed
 from model.results.wording import assignment
-from reference.errors import InputError
 
 _MISINFORMED_INPUTS: Final = 1000
 """A value such as a number of retries has an effect only late in a run, which the short samples do not reach."""
@@ -104,7 +104,7 @@ class Awareness:
             return True  # so it is never drawn
         every_property = [claim.name for claim in machine.properties]
         with (
-            contextlib.suppress(InputError, BudgetSpent),
+            contextlib.suppress(Misfit, BudgetSpent),
             self._subject.search_at(machine, every_property) as search,
         ):
             search.is_isolated = self._first.is_isolated
@@ -128,12 +128,12 @@ class Awareness:
         return not self._replies_change(self._first, self._first.samples * 3, {})
 
     def _fails_if_told(self, told: Mapping[str, object]) -> bool:
-        with contextlib.suppress(InputError), self._subject.misinformed(self._first, told) as other:
+        with contextlib.suppress(Misfit), self._subject.misinformed(self._first, told) as other:
             return other.explore(_MISINFORMED_INPUTS) is not None
         return True
 
     def _replies_change(self, search: Search, runs: Sequence[Run], told: Mapping[str, object]) -> bool:
-        with contextlib.suppress(InputError), self._subject.misinformed(search, told) as other:
+        with contextlib.suppress(Misfit), self._subject.misinformed(search, told) as other:
             return any(_outcome(other.repeat(run)) != _outcome(run) for run in runs)
         return True
 

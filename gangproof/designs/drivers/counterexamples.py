@@ -6,18 +6,17 @@ import json
 import os
 import re
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
 
-from gangproof.designs.drivers.failures import Saved
-from gangproof.designs.drivers.following import SpecCall
-from gangproof.designs.specs import Instance, Spec, machine
+from gangproof.designs.specs import Instance, Spec, check_properties, machine
 from gangproof.runtime.arguments import StrPath, value_text
 from gangproof.runtime.errors import FileError, UsageError, UserError
 from model.difference.result import Difference, PropertyChange
+from model.driving.failures import Saved
+from model.driving.playing import Counterexample
 from model.export.itf import trace_of_itf
-from model.language import Machine
+from model.language import Machine, PropertyKind
 from model.language.storage.upgrades import present_parameters
 from model.results.trace import Trace
 from model.results.verdict import Outcome, PropertyVerdict, Verdict, traced_violations
@@ -28,29 +27,33 @@ Replayable: TypeAlias = StrPath | Verdict | Difference | PropertyVerdict | Prope
 _HOW_TO_WRITE = "write one with `check --trace FILE --trace-format itf`, `check --json` or `diff --json`"
 
 
-@dataclass(frozen=True, slots=True)
-class Counterexample:
-    """``steps`` violate the property ``violated`` with these ``parameters``. Those from ``loop_start`` on repeat."""
-
-    violated: str
-    steps: tuple[SpecCall, ...]
-    loop_start: int | None
-    parameters: Mapping[str, Any]
-
-    @property
-    def loop(self) -> tuple[SpecCall, ...]:
-        """The steps that repeat."""
-        return () if self.loop_start is None else self.steps[self.loop_start :]
-
-
-def to_replay(source: Replayable, unplayable: Collection[str]) -> Saved | Counterexample:
-    """Return its most telling run, if possible of no ``unplayable`` property. Raises FileError or UsageError."""
+def to_replay(source: Replayable, built: Machine) -> Saved | Counterexample:
+    """Return its most telling run, if possible one that can be played on ``built``. Raises FileError or UsageError."""
     found = _in_file(Path(source)) if isinstance(source, str | os.PathLike) else list(_in_result(source))
     if isinstance(found, Saved):
         return found
     if not found:
         raise UsageError("`replay` has no counterexample; give a file, or a result in which a property is violated")
-    return min(found, key=lambda counterexample: counterexample.violated in unplayable)
+    return min(found, key=lambda counterexample: counterexample.violated in _unplayable(built))
+
+
+def _unplayable(machine: Machine) -> set[str]:
+    """Return the properties that only the absence of a run violates."""
+    return {claim.name for claim in machine.properties if claim.kind in (PropertyKind.POSSIBLE, PropertyKind.SOMETIMES)}
+
+
+def check_playable(machine: Machine, counterexample: Counterexample) -> None:
+    """Raise UsageError unless a run of the code can show that it violates the property."""
+    name = counterexample.violated
+    check_properties(machine, [name])
+    if name in _unplayable(machine):
+        raise UsageError(f"{name} says what is possible, which no single run violates; check another property")
+    elements = {element for declared in machine.sorts.values() for element in declared.names}
+    stems = {element.rstrip("0123456789") for element in elements}
+    for step in counterexample.steps:
+        for word in step[1:]:
+            if word not in elements and word[-1:].isdigit() and word.rstrip("0123456789") in stems - {""}:
+                raise UsageError(f"the counterexample has {word}, but the spec has not; give the same parameters")
 
 
 def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Spec:

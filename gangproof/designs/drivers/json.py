@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from gangproof.designs.drivers.answer import cause
-from gangproof.designs.drivers.failures import Failure
 from gangproof.designs.json import steps_json
 from gangproof.output.json_views import At, View, each
 from gangproof.output.text import to_text
+from model.driving.failures import Failure
 from model.results.json_types import StepJson
 
 

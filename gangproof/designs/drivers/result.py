@@ -7,11 +7,12 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from gangproof.designs.drivers.answer import document
-from gangproof.designs.drivers.failures import Failure, Saved
 from gangproof.designs.drivers.json import FUZZ_DRIVER
-from gangproof.designs.drivers.untaken import Untaken
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
+from model.driving.failures import Failure, Saved
+from model.driving.playing import Played
+from model.driving.untaken import Untaken
 from model.language import Machine
 from model.results.verdict import Outcome
 
@@ -33,20 +34,6 @@ class DrawnSets:
     """The sets that the driver refused, or at which it always declined a further input, or at which the spec has an
     error or could be in too many states."""
     why_skipped: str
-
-
-@dataclass(frozen=True, slots=True)
-class Played:
-    """How the code has followed a counterexample of so many ``steps``."""
-
-    steps: int
-    parting_step: int | None = None
-    """If the code did not violate the property, the number of the first step that it left out."""
-    parting_call: str = ""
-    other_failure: str = ""
-    """How a run failed that did not show the violation."""
-    unshown: tuple[str, ...] = ()
-    """If the code's steps violate the property in the spec, the cells without which that says nothing of the code."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)

@@ -10,16 +10,15 @@ import contextlib
 from collections.abc import Callable, Collection, Iterator
 from typing import Final, NamedTuple
 
-from gangproof.designs.drivers.runs import Run
 from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_at
 from gangproof.designs.drivers.subject import Subject
 from model.conform.candidates import BudgetSpent
+from model.driving.protocol import Call, Misfit
+from model.driving.runs import Run
 from model.language import Machine
 from model.parameters.draws.space import Space
 from model.parameters.points import Point, value_of
 from model.parameters.tuples import items_of
-from reference.errors import InputError
-from reference.external.drivers import Call
 
 _WORK: Final = 10.0
 """In the units of `parameters.cost`, about seconds. It is enough for a hundred sets of a spec of two pages."""
@@ -141,7 +140,7 @@ class Simplifier:
             return False
         sent = best.run.inputs if inputs is None else inputs
         unchecked = unchecked_at(self._space, point, machine, is_reference=self._subject.is_reference)
-        with contextlib.suppress(InputError), self._subject.search_at(machine, unchecked) as search:
+        with contextlib.suppress(Misfit), self._subject.search_at(machine, unchecked) as search:
             run = search.play(best.run.seed, lambda _: sent, is_fresh=True)
             if run.fault == best.run.fault and run.is_error_in_spec == best.run.is_error_in_spec:
                 self.best = Failing(point, machine, run)

@@ -6,17 +6,18 @@ import sys
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import closing, contextmanager
 
-from gangproof.designs.drivers.counts import Counts
-from gangproof.designs.drivers.flaws import Flaw, other_properties
+from gangproof.designs.drivers.connecting import connect
 from gangproof.designs.drivers.reference import REFERENCE, reference_driver, supported_parameters
-from gangproof.designs.drivers.search import Search
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
+from model.driving.counts import Counts
+from model.driving.flaws import Flaw, other_properties
+from model.driving.protocol import Connection, Crash, Reply
+from model.driving.search import Search
+from model.driving.vocabulary import Vocabulary
 from model.language import Machine
-from reference.external.drivers import Connection, Reply, Signature, connect, name_of
-from reference.external.errors import PolicyError
+from reference.external.drivers import Signature, name_of
 
 
 class TimeIsUp(BudgetSpent):
@@ -25,6 +26,8 @@ class TimeIsUp(BudgetSpent):
 
 class Subject:
     """``machine`` is the spec at the first set. ``ignored`` are the properties that the user leaves out."""
+
+    _first_reply: Reply
 
     def __init__(
         self,
@@ -51,7 +54,6 @@ class Subject:
         self._connection = connect(
             reference_driver(machine) if self.is_reference else driver, machine.parameters, options
         )
-        self._first_reply = Reply()
         self._sent = 0
         self._counts: list[Counts] = []
 
@@ -78,13 +80,13 @@ class Subject:
         return self._connection.signature()
 
     def first_search(self, unchecked: Collection[str] = ()) -> Search:
-        """Start the driver at the first set. Raises PolicyError if it crashes."""
+        """Start the driver at the first set. Raises Crash if it crashes."""
         self._first_reply = self._connection.start(0)
         return self._search(self._words(self.machine, self._first_reply, unchecked), self._connection)
 
     @contextmanager
     def search_at(self, machine: Machine, unchecked: Collection[str]) -> Iterator[Search]:
-        """Start the driver in a new process, at a further set. Raises InputError if it refuses that."""
+        """Start the driver in a new process, at a further set. Raises Misfit if it refuses that."""
         with closing(self._connect(machine)) as connection:
             yield self._search(self._words(machine, self._reply_to_start(connection), unchecked), connection)
 
@@ -110,7 +112,7 @@ class Subject:
     def _reply_to_start(self, connection: Connection) -> Reply:
         try:
             return connection.start(0)
-        except PolicyError:  # the first run then fails in the same way, and is shrunk like any other
+        except Crash:  # the first run then fails in the same way, and is shrunk like any other
             return self._first_reply
 
     def _words(self, machine: Machine, first: Reply, unchecked: Collection[str]) -> Vocabulary:

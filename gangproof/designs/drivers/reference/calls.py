@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TypeAlias
 
-from gangproof.designs.drivers.vocabulary import DISABLED
+from model.driving.vocabulary import DISABLED
 from model.results.trace import Value
 from specs._support.walking import Call
 

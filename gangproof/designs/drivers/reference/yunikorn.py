@@ -22,7 +22,7 @@ from types import NotImplementedType
 from typing import Any, Final
 
 from gangproof.designs.drivers.reference.calls import Report, disabled, flat
-from gangproof.designs.drivers.vocabulary import ANY
+from model.driving.vocabulary import ANY
 from model.language import Machine
 from model.results.trace import Value
 from reference.schedulers.yunikorn.core import Core

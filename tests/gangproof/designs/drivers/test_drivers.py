@@ -16,15 +16,15 @@ from hypothesis import strategies as st
 
 import gangproof
 from gangproof.cli import run
-from gangproof.designs.drivers.runs import Kind, Run
-from gangproof.designs.drivers.vocabulary import Vocabulary
+from gangproof.designs.drivers.connecting import connect
 from gangproof.testing import assert_conforms, state_machine
 from model.conform import conform
+from model.driving.runs import Kind, Run
+from model.driving.vocabulary import Vocabulary
 from model.language import Machine, Sort, choose, require
 from model.results.trace import named_state
 from model.semantics import Fault, Semantics
 from model.strategies import machines
-from reference.external.drivers import connect
 from tests.helpers.gangproof.drivers import EXAMPLE, Driver, LostWakeUp, OverQuota
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count

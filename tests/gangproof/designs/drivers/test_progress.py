@@ -6,7 +6,7 @@ import json
 import pytest
 
 import gangproof
-from gangproof.designs.drivers.runs import Kind
+from model.driving.runs import Kind
 from model.language import Machine, Sort, any_, require
 from tests.helpers.gangproof.drivers import Driver, LostWakeUp
 

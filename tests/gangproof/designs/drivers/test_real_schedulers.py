@@ -17,7 +17,7 @@ import psutil
 import pytest
 
 import gangproof
-from gangproof.designs.drivers.runs import Kind
+from model.driving.runs import Kind
 from model.language import Machine, Sort, all_, require
 
 pytestmark = pytest.mark.extended

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given, settings
 
 import gangproof
-from gangproof.designs.drivers import untaken
-from gangproof.designs.drivers.steering import Steering
+from model.driving import untaken
+from model.driving.steering import Steering
 from model.explore import explore
 from model.language import Machine, Sort, require
 from model.lowering.lower import lower

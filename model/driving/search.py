@@ -10,14 +10,14 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
-from gangproof.designs.drivers.counts import Counts
-from gangproof.designs.drivers.flaws import Flaw
-from gangproof.designs.drivers.generation import Generator
-from gangproof.designs.drivers.progress import Progress
-from gangproof.designs.drivers.runs import Kind, Run
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.candidates import BudgetSpent
-from reference.external.drivers import Call, Connection
+from model.driving.counts import Counts
+from model.driving.flaws import Flaw
+from model.driving.generation import Generator
+from model.driving.progress import Progress
+from model.driving.protocol import Call, Connection
+from model.driving.runs import Kind, Run
+from model.driving.vocabulary import Vocabulary
 
 _REPEATS: Final = 3
 _EMPTY_RUNS: Final = 100

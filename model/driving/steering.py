@@ -12,14 +12,14 @@ from collections.abc import Iterator
 from random import Random
 from typing import Final
 
-from gangproof.designs.drivers.counts import Counts
-from gangproof.designs.drivers.planning import Mask, Planner, Query, Step
-from gangproof.designs.drivers.runs import Run
-from gangproof.designs.drivers.setbacks import Setbacks
-from gangproof.designs.drivers.situations import Situations
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.tracking import Candidates
-from reference.external.drivers import Call
+from model.driving.counts import Counts
+from model.driving.planning import Mask, Planner, Query, Step
+from model.driving.protocol import Call
+from model.driving.runs import Run
+from model.driving.setbacks import Setbacks
+from model.driving.situations import Situations
+from model.driving.vocabulary import Vocabulary
 
 _RUN_LENGTH: Final = 100
 _WORK_PER_INPUT: Final = 30_000

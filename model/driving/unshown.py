@@ -24,8 +24,8 @@ import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Final
 
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform import Record
+from model.driving.vocabulary import Vocabulary
 from model.language import Expr, Property, PropertyKind, Read, Sort
 from model.language.terms.properties import DEADLOCK_FREE
 from model.language.terms.walking import walk

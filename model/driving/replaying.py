@@ -10,13 +10,13 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from typing import Final
 
-from gangproof.designs.drivers.failures import Failure, Saved, explained
-from gangproof.designs.drivers.flaws import unshown_reason
-from gangproof.designs.drivers.runs import Kind, Run
-from gangproof.designs.drivers.search import Search
-from gangproof.designs.drivers.vocabulary import call_text
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
+from model.driving.failures import Failure, Saved, explained
+from model.driving.flaws import unshown_reason
+from model.driving.runs import Kind, Run
+from model.driving.search import Search
+from model.driving.vocabulary import call_text
 
 _LEAST_REPLAYS: Final = 30
 _EXPECTED_FAILURES: Final = 7

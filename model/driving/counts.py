@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 
-from gangproof.designs.drivers.declined import Acceptance
-from gangproof.designs.drivers.runs import Run
+from model.driving.declined import Acceptance
+from model.driving.runs import Run
 
 
 @dataclass

@@ -9,11 +9,11 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
-from gangproof.designs.drivers.failures import Failure, explained
-from gangproof.designs.drivers.runs import Kind, Run
-from gangproof.designs.drivers.search import Search
 from model.conform.candidates import BudgetSpent
-from reference.external.drivers import Call
+from model.driving.failures import Failure, explained
+from model.driving.protocol import Call
+from model.driving.runs import Kind, Run
+from model.driving.search import Search
 
 _SHRINK_INPUTS: Final = 10_000
 _PROCESS_COST: Final = 50

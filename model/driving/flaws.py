@@ -13,17 +13,17 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.designs.drivers.goals import Goals
-from gangproof.designs.drivers.runs import Ending, Kind, Run
-from gangproof.designs.drivers.unshown import unshown_cells
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.tracking import Candidates
+from model.driving.goals import Goals
+from model.driving.protocol import Call
+from model.driving.runs import Ending, Kind, Run
+from model.driving.unshown import unshown_cells
+from model.driving.vocabulary import Vocabulary
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, NO_FAULT
 from model.results.trace import Trace
 from model.results.wording import listed_briefly
 from model.semantics.liveness import demands, refutes
-from reference.external.drivers import Call
 
 ROUNDS: Final = 100
 """Far more than the retries or clock ticks after which a scheduler in a test gives up."""

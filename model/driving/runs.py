@@ -16,15 +16,14 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from gangproof.designs.drivers.declined import Acceptance
-from gangproof.designs.drivers.growth import SpecTooSmall
-from gangproof.designs.drivers.vocabulary import DISABLED, Vocabulary
 from model.conform import Record
 from model.conform.tracking import Candidates, violated_in_all
+from model.driving.declined import Acceptance
+from model.driving.growth import SpecTooSmall
+from model.driving.protocol import Call, Connection, Crash, Hang, Reply
+from model.driving.vocabulary import DISABLED, Vocabulary
 from model.results.errors import FileError
 from model.results.trace import Trace
-from reference.external.drivers import Call, Connection, Reply
-from reference.external.errors import PolicyError, PolicyTimeout
 
 
 class Kind(enum.Enum):
@@ -41,9 +40,9 @@ class Kind(enum.Enum):
     """The spec's run violates the property that is sought, but perhaps only in the spec. No answer has this kind."""
 
     @classmethod
-    def of(cls, error: PolicyError) -> Kind:
+    def of(cls, error: Crash) -> Kind:
         """Return CRASH or TIMEOUT."""
-        return cls.TIMEOUT if isinstance(error, PolicyTimeout) else cls.CRASH
+        return cls.TIMEOUT if isinstance(error, Hang) else cls.CRASH
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,7 +200,7 @@ class Run:
         except SpecTooSmall as error:
             self.missing_element = str(error)
             self.offers = []
-        except PolicyError as error:
+        except Crash as error:
             self._fail(Kind.of(error), str(error))
         except FileError as error:  # the reply has a value that the spec does not know
             self._fail(Kind.VALUE, str(error))

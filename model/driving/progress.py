@@ -20,12 +20,12 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Final, NamedTuple
 
-from gangproof.designs.drivers.counts import Counts
-from gangproof.designs.drivers.endings import ends_workload
-from gangproof.designs.drivers.goals import Goals, Watch
-from gangproof.designs.drivers.runs import Rest, Run
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.tracking import least_state
+from model.driving.counts import Counts
+from model.driving.endings import ends_workload
+from model.driving.goals import Goals, Watch
+from model.driving.runs import Rest, Run
+from model.driving.vocabulary import Vocabulary
 
 _OFTEN: Final = 10
 """Fewer runs may miss a goal by chance."""

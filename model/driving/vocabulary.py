@@ -6,20 +6,21 @@ import functools
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any, Final
 
-from gangproof.designs.drivers.growth import Growth
 from model.conform import Pattern
 from model.conform.log import Told
 from model.conform.tracking import Tracker, least_state
+from model.driving.growth import Growth
+from model.driving.protocol import Call, Misfit, Reply
 from model.language import Machine
 from model.language.terms.types import BOOL, INT, domain_type
 from model.results.errors import FileError
 from model.semantics import Instance
-from reference.errors import InputError, sample
-from reference.external.drivers import Call, Reply
 
 ANY: Final = "*"
 DISABLED: Final = "!"
 """Before the name of a step, it says that the spec must not enable that step here."""
+_MOST_NAMES: Final = 12
+"""So many valid names fit in two lines of a message."""
 
 
 def call_text(call: Call) -> str:
@@ -32,17 +33,17 @@ def argument_text(value: object) -> str:
     return value if isinstance(value, str) else str(value).lower()
 
 
-class UnknownCell(InputError):
+class UnknownCell(Misfit):
     """The driver observes a cell that the spec lacks at these sizes."""
 
 
 class Vocabulary:
-    """Raises InputError for a name that the spec lacks, which is a slip in the driver and no fault of the scheduler."""
+    """Raises Misfit for a name that the spec lacks, which is a slip in the driver and no fault of the scheduler."""
 
     def __init__(self, machine: Machine, driver: str, first: Reply, ignored: Collection[str]) -> None:
         self.machine, self._driver = machine, driver
         self.ignored = tuple(ignored)
-        self._actions = {each.name: each for each in machine.finish().actions}
+        self._actions = {action.name: action for action in machine.finish().actions}
         if first.inputs is None and first.events is None:
             raise self._error(f"has no inputs; name some of the actions of {machine.name}: {', '.join(self._actions)}")
         self.inputs, self.unobserved = first.inputs or (), first.unobserved or ()
@@ -53,7 +54,8 @@ class Vocabulary:
             raise self._error(f"has {both[0]} in inputs and in urgent, which is for the scheduler's own actions")
         self.tracker = Tracker(machine, self.unobserved, ignored)
         self.step, self.instances = functools.cache(self._step), functools.cache(self._instances)
-        self.calls = {each: self._call(self.tracker.semantics.instances[each]) for each in self.instances(self.inputs)}
+        instances = self.tracker.semantics.instances
+        self.calls = {number: self._call(instances[number]) for number in self.instances(self.inputs)}
         """The inputs by instance."""
         self._cells = {name.replace(" ", ""): name for name in self.tracker.masks}
 
@@ -63,8 +65,8 @@ class Vocabulary:
         start = self.tracker.unpacked(least_state(self.tracker.initial))
         return Growth(self.tracker.semantics, start, self.inputs)
 
-    def _error(self, text: str) -> InputError:
-        return InputError(f"the driver {self._driver} {text}", "")
+    def _error(self, text: str) -> Misfit:
+        return Misfit(f"the driver {self._driver} {text}")
 
     def _check_actions(self, names: Iterable[object]) -> None:
         for name in names:
@@ -102,22 +104,22 @@ class Vocabulary:
         action, arguments = self._actions[str(call[0])], {}
         least = 0 if is_partial else len(action.parameters)
         if not least <= len(call) - 1 <= len(action.symbols):
-            expected = call_text((action.name, *(each.name for each in action.symbols)))
+            expected = call_text((action.name, *(symbol.name for symbol in action.symbols)))
             raise self._error(f"reports {call_text(call)}, expected {expected}")
         for symbol, value in zip(action.symbols, call[1:], strict=False):
             if value == ANY:
                 continue
-            known = [self.machine.show(symbol.domain, each) for each in self.machine.values(symbol.domain)]
+            known = [self.machine.show(symbol.domain, raw) for raw in self.machine.values(symbol.domain)]
             if argument_text(value) not in known:
-                raise FileError(f"{call_text(call)}: {symbol.name} is {value!r}, expected one of {sample(known, 12)}")
+                raise FileError(f"{call_text(call)}: {symbol.name} is {value!r}, expected one of {_first_of(known)}")
             arguments[symbol.name] = (argument_text(value),)
         return Pattern(action.name, arguments)
 
     def events(self, reply: Reply) -> list[Call]:
         """Return the driver's own inputs."""
-        for each in reply.events or ():
-            if not each or not isinstance(each[0], str) or each[0] in self.inputs:
-                raise self._error(f"offers the event {each!r}, which must begin with a name that is not in inputs")
+        for event in reply.events or ():
+            if not event or not isinstance(event[0], str) or event[0] in self.inputs:
+                raise self._error(f"offers the event {event!r}, which must begin with a name that is not in inputs")
         return reply.events or []
 
     def cells(self, observed: Mapping[str, Any]) -> Mapping[str, Told]:
@@ -131,7 +133,12 @@ class Vocabulary:
             return found
         self.growth.check_text(name)
         cells = list(self.tracker.masks)
-        alike = [each for each in cells if each.partition("[")[0] == name.partition("[")[0]]
-        examples = alike or list({each.partition("[")[0]: each for each in cells}.values())
-        known = f"the cells of {self.machine.name} are like {sample(examples, 12)}"
-        raise UnknownCell(f"the driver {self._driver} observes {name!r}, but {known}", "")
+        alike = [cell for cell in cells if cell.partition("[")[0] == name.partition("[")[0]]
+        examples = alike or list({cell.partition("[")[0]: cell for cell in cells}.values())
+        known = f"the cells of {self.machine.name} are like {_first_of(examples)}"
+        raise UnknownCell(f"the driver {self._driver} observes {name!r}, but {known}")
+
+
+def _first_of(names: list[str]) -> str:
+    more = len(names) - _MOST_NAMES
+    return ", ".join(names[:_MOST_NAMES]) + (f" and {more} more" if more > 0 else "")

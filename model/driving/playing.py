@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from typing import Final
+from dataclasses import dataclass
+from typing import Any, Final
 
-from gangproof.designs.drivers.counterexamples import Counterexample
-from gangproof.designs.drivers.failures import Failure, explained
-from gangproof.designs.drivers.flaws import Flaw, unshown_reason
-from gangproof.designs.drivers.following import Follower
-from gangproof.designs.drivers.result import Played
-from gangproof.designs.drivers.runs import Kind, Run
-from gangproof.designs.drivers.search import Search
-from gangproof.designs.drivers.shrinking import Shrinker
-from gangproof.designs.drivers.vocabulary import call_text
-from gangproof.designs.specs import check_properties
-from gangproof.runtime.errors import UsageError
 from model.conform.candidates import BudgetSpent
-from model.language import Machine, PropertyKind
+from model.driving.failures import Failure, explained
+from model.driving.flaws import Flaw, unshown_reason
+from model.driving.following import Follower, SpecCall
+from model.driving.runs import Kind, Run
+from model.driving.search import Search
+from model.driving.shrinking import Shrinker
+from model.driving.vocabulary import call_text
 
 DEFAULT_INPUTS: Final = 10_000
 """At the sizes of the counterexample. The sets near those get as many again."""
@@ -28,23 +24,33 @@ _MOST_UNSHOWN: Final = 20
 """Another run may stay in the violation until the driver reports it. But usually the driver never reports the cells."""
 
 
-def unplayable(machine: Machine) -> set[str]:
-    """Return the properties that only the absence of a run violates."""
-    return {claim.name for claim in machine.properties if claim.kind in (PropertyKind.POSSIBLE, PropertyKind.SOMETIMES)}
+@dataclass(frozen=True, slots=True)
+class Counterexample:
+    """``steps`` violate the property ``violated`` with these ``parameters``. Those from ``loop_start`` on repeat."""
+
+    violated: str
+    steps: tuple[SpecCall, ...]
+    loop_start: int | None
+    parameters: Mapping[str, Any]
+
+    @property
+    def loop(self) -> tuple[SpecCall, ...]:
+        """The steps that repeat."""
+        return () if self.loop_start is None else self.steps[self.loop_start :]
 
 
-def check_playable(machine: Machine, counterexample: Counterexample) -> None:
-    """Raise UsageError unless a run of the code can show that it violates the property."""
-    name = counterexample.violated
-    check_properties(machine, [name])
-    if name in unplayable(machine):
-        raise UsageError(f"{name} says what is possible, which no single run violates; check another property")
-    elements = {element for declared in machine.sorts.values() for element in declared.names}
-    stems = {element.rstrip("0123456789") for element in elements}
-    for step in counterexample.steps:
-        for word in step[1:]:
-            if word not in elements and word[-1:].isdigit() and word.rstrip("0123456789") in stems - {""}:
-                raise UsageError(f"the counterexample has {word}, but the spec has not; give the same parameters")
+@dataclass(frozen=True, slots=True)
+class Played:
+    """How the code has followed a counterexample of so many ``steps``."""
+
+    steps: int
+    parting_step: int | None = None
+    """If the code did not violate the property, the number of the first step that it left out."""
+    parting_call: str = ""
+    other_failure: str = ""
+    """How a run failed that did not show the violation."""
+    unshown: tuple[str, ...] = ()
+    """If the code's steps violate the property in the spec, the cells without which that says nothing of the code."""
 
 
 def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[Played, Failure | None, str]:

@@ -10,9 +10,10 @@ from typing import Any, Literal
 
 import msgspec
 
-from gangproof.designs.drivers.runs import Exchange, Kind, Run
-from gangproof.designs.drivers.vocabulary import Vocabulary, call_text
 from model.conform import Divergence
+from model.driving.protocol import Call
+from model.driving.runs import Exchange, Kind, Run
+from model.driving.vocabulary import Vocabulary, call_text
 from model.explain.evidence import with_evidence
 from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
@@ -20,7 +21,6 @@ from model.language import Machine
 from model.results.errors import FileError
 from model.results.trace import Trace
 from model.results.verdict import Outcome, PropertyVerdict
-from reference.external.drivers import Call
 
 
 @dataclass(frozen=True, slots=True)

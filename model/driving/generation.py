@@ -23,14 +23,14 @@ from typing import Final, NamedTuple
 import hypothesis
 from hypothesis import strategies as st
 
-from gangproof.designs.drivers.counts import Counts
-from gangproof.designs.drivers.runs import Run
-from gangproof.designs.drivers.situations import Situations
-from gangproof.designs.drivers.steering import Steering
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.tracking import Candidates, least_state
+from model.driving.counts import Counts
+from model.driving.protocol import Call
+from model.driving.runs import Run
+from model.driving.situations import Situations
+from model.driving.steering import Steering
+from model.driving.vocabulary import Vocabulary
 from model.explore.hypothesis_home import hypothesis_in_cache
-from reference.external.drivers import Call
 
 _BATCH: Final = 40
 _MAX_PREFIX: Final = 150

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Final
 
-from gangproof.designs.drivers.vocabulary import ANY, call_text
-from reference.external.drivers import Call
+from model.driving.protocol import Call
+from model.driving.vocabulary import ANY, call_text
 
 _OFTEN: Final = 10
 """Fewer refusals may only have come at a bad time, unless no input at all was applied for their element."""

@@ -13,9 +13,9 @@ from typing import Final, NamedTuple, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from gangproof.designs.drivers.situations import Hashes, Situations, mixed, salt
-from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.tracking import state_numbers
+from model.driving.situations import Hashes, Situations, mixed, salt
+from model.driving.vocabulary import Vocabulary
 from model.explore.walks.stepper import Packed
 
 Mask: TypeAlias = NDArray[np.bool_]

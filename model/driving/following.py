@@ -16,10 +16,10 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Final, NamedTuple, TypeAlias
 
-from gangproof.designs.drivers.runs import Exchange, Kind, Run
-from gangproof.designs.drivers.search import Search
-from gangproof.designs.drivers.vocabulary import ANY, argument_text
-from reference.external.drivers import Call
+from model.driving.protocol import Call
+from model.driving.runs import Exchange, Kind, Run
+from model.driving.search import Search
+from model.driving.vocabulary import ANY, argument_text
 
 SpecCall: TypeAlias = tuple[str, ...]
 """An action and its arguments, as a trace names them."""

@@ -1,0 +1,77 @@
+"""What the engine needs of a driver. It knows nothing of how one is started, or of the language that it is written in.
+
+A run is a dialogue. For a spec in which the environment submits gangs and the scheduler allocates their pods:
+
+    start(seed)                     inputs = ("submit", "finish"), urgent = ("allocate",)
+    perform(("submit", "app1"))     steps = [("allocate", "app1", "node1")], observed = {"state[app1]": "RUNNING"}
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Protocol, TypeAlias
+
+from gangproof.runtime.errors import UserError
+
+Call: TypeAlias = tuple[str | int | bool | None, ...]
+"""The name of an action or an event, and its arguments."""
+
+
+class Crash(UserError):
+    """The driver or its scheduler has raised an error or exited. That is a failure of the run."""
+
+
+class Hang(Crash):
+    """It has not answered in time."""
+
+
+class Misfit(UserError):
+    """The driver refuses the parameters, or does not fit the spec. That is no fault of the scheduler."""
+
+
+class Reply(Protocol):
+    """What a driver says after its start, or after an input. None means that it says nothing of that."""
+
+    @property
+    def steps(self) -> Sequence[Call | Mapping[str, Any]] | None:
+        """The scheduler's own steps in order, with any cells that the driver has observed between them."""
+
+    @property
+    def observed(self) -> Mapping[str, Any] | None:
+        """Cells of the state after those steps."""
+
+    @property
+    def events(self) -> list[Call] | None:
+        """The inputs that are possible now, and that are no actions of the spec."""
+
+    @property
+    def urgent(self) -> tuple[str, ...] | None:
+        """The actions that must not be enabled after a reply, from now on."""
+
+    @property
+    def declined(self) -> bool:
+        """Whether the driver could not apply the input, and has changed nothing."""
+
+    @property
+    def inputs(self) -> tuple[str, ...] | None:
+        """At the start, the actions of the environment."""
+
+    @property
+    def unobserved(self) -> tuple[str, ...] | None:
+        """At the start, the actions that may happen without a report."""
+
+
+class Connection(Protocol):
+    """Runs one scheduler after another. Each call may raise `Crash` or `Misfit`."""
+
+    def start(self, seed: int) -> Reply:
+        """Begin a run with a new scheduler."""
+
+    def perform(self, call: Call) -> Reply:
+        """Apply one input."""
+
+    def fresh(self) -> Connection:
+        """Return a connection to a new process, if the driver has its own."""
+
+    def close(self) -> None:
+        """End the process."""
