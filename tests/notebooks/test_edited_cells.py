@@ -328,12 +328,14 @@ def test_a_skipped_change_is_noticed_if_its_cell_was_inserted_above_the_check(no
     assert notebook.run("check", CHECKS[0]).outcome is Outcome.HOLDS
 
 
-def test_a_run_from_the_top_that_omits_a_change_is_decided_with_a_note(notebook):
+def test_a_run_from_the_top_that_omits_a_change_is_not_decided(notebook):
     notebook.run("first change", 'new.add_guard("take", has_turn)')
     notebook.run_all({cell: code for cell, code in FIRST.items() if cell != "first change"})
     result = notebook.run("check", CHECKS[0])
-    assert result.outcome is Outcome.HOLDS
-    assert [warning.split()[0] for warning in result.warnings] == ["In[13]"]
+    assert result.outcome is Outcome.UNKNOWN
+    assert "In[13]" in " ".join(result.warnings)
+    notebook.run_all(FIRST)
+    assert notebook.run("check", CHECKS[0]).outcome is Outcome.HOLDS
 
 
 def test_a_change_of_a_later_machine_of_the_same_name_is_noticed(notebook):

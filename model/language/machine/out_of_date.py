@@ -94,16 +94,24 @@ def cause_of_error(provenance: Provenance, name: str | None) -> OutOfDate | None
 
 
 def perhaps_lost_changes(provenance: Provenance) -> Iterator[Note]:
-    """Describe the missing changes of cells that may have been skipped, but may also be deleted or further down."""
+    """Describe the missing changes of cells that have always run after the reader, and not since the top cell.
+
+    That is how a cell further down looks while all cells run, so it cannot change the verdict. `_lost_changes` has
+    every other missing change.
+    """
     notebook = current_notebook()
     if notebook is None:
         return
     for changer, reader, name in _missing_changes(provenance, notebook):
-        if _was_seen(changer, reader) and changer.cell not in reader.above and not notebook.has_run_since_top(changer):
+        if _was_seen(changer, reader) and _seems_further_down(changer, reader, notebook):
             yield Note(
                 f"{changer.label} changed an earlier {name}, and has not run since. "
                 f"This result is without that change; if the cell belongs above {reader.label}, run it again."
             )
+
+
+def _seems_further_down(changer: CellRun, reader: CellRun, notebook: Notebook) -> bool:
+    return reader.cell in changer.above and not notebook.has_run_since_top(changer)
 
 
 def _was_seen(changer: CellRun, reader: CellRun) -> bool:
@@ -183,10 +191,11 @@ def _lost_changes(provenance: Provenance, notebook: Notebook) -> Iterator[OutOfD
             first = changer if changer.number < reader.number else reader
             advice = f"run {first.label} and the cells below it again, or run all cells if you have deleted it"
             yield OutOfDate.of(f"The machine lacks the change of {name} that {changer.label} makes", advice)
-        elif _was_seen(changer, reader) and notebook.has_run_since_top(changer):
+        elif _was_seen(changer, reader) and not _seems_further_down(changer, reader, notebook):
             # A cell that was inserted above the reader first ran after it, just like a cell below it.
             cause = f"The machine lacks the change of {name} that {changer.label} makes"
-            yield OutOfDate.of(f"{cause}, if that cell is above {reader.label}", "run all cells")
+            advice = "run all cells, or restart the kernel if you have deleted it"
+            yield OutOfDate.of(f"{cause}, if that cell is above {reader.label}", advice)
 
 
 def _missing_changes(provenance: Provenance, notebook: Notebook) -> Iterator[tuple[CellRun, CellRun, str]]:
