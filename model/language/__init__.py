@@ -4,7 +4,7 @@ A spec body runs once, on symbols, and leaves quantified data that engines unrol
 `model.semantics` defines its meaning.
 
 The folders are layers, each of which imports only those before it: `python`, `terms`, `vocabulary`, `machine` with
-`data` and `slips`, `printing`, `storage`, and `variations` with `mutation` and `released`.
+`data` and `slips`, `printing`, `storage`, and `variations` with `mutation`.
 
 Ordinary Python could silently mean something else: a loop over a sort would run once, and ``x is y`` cannot be
 overloaded. `sorts`, `refused`, `blocks`, `traps` and `checks` reject such code. They read bytecode because, unlike

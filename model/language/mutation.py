@@ -20,7 +20,7 @@ from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import TYPE_CHECKING
 
-from model.language.printing.statements import printed_write, wordings_of_listing
+from model.language.printing.statements import printed_write, wording_of_listing
 from model.language.printing.wording import Wording
 from model.language.python.errors import SpecError, definition, where
 from model.language.terms.amendments import is_rerun, redirected_helpers
@@ -220,10 +220,8 @@ def write_selector(machine: Machine, action: Action, text: str) -> str | Place:
         raise SpecError(f"a write is selected by its variable's name or its text, not by {text!r}", where())
     if sum(each.variable.name == text for each in action.updates) == 1:
         return text
-    for wording in wordings_of_listing(machine, action):
-        lines = _printed_writes(action, wording)
-        if found := _matching(lines, text):
-            break
+    lines = _printed_writes(action, wording_of_listing(machine, action))
+    found = _matching(lines, text)
     if len(found) != 1:
         count = len(found) or sum(each.variable.name == text for each in action.updates)
         listed = "; ".join(dict.fromkeys(lines.values()))

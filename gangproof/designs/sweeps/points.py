@@ -16,8 +16,8 @@ from model.explore.coverage.audit import passes_audit
 from model.language import Machine, SpecError
 from model.language.storage.digest import accepted_digests, accepted_texts, digest_of_text
 from model.language.storage.digest import digest as machine_digest
+from model.language.storage.kept_checks import as_in_release_0_8
 from model.language.storage.lineage import FIRST_STAMPED, Stamp, present_release
-from model.language.variations.variation import as_in_release_0_8
 from model.lowering.trivial import follows_from, is_audited
 from model.results.headline import reason_of
 from model.results.verdict import Outcome

@@ -40,9 +40,9 @@ from model.language import Machine
 from model.language.machine.out_of_date import Note
 from model.language.storage import digest as digests
 from model.language.storage.carried import earlier_form, is_stamped, pack_machine, was_unpacked_from
+from model.language.storage.kept_checks import as_in_release_0_8
 from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning, present_parameters
 from model.language.terms.listed import listed
-from model.language.variations.variation import as_in_release_0_8
 from model.results.errors import FileError
 
 with explain_platform("the model checker"):

@@ -26,6 +26,7 @@ from model.language.terms.identity import is_users_identity_test
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
     from model.language.storage.lineage import Bundled, WordedEdit
+    from model.language.terms.properties import Property
 
 
 @dataclass(eq=False, repr=False)
@@ -81,5 +82,7 @@ class BundledRecord:
     bundled: Bundled | None = field(default=None, init=False)
     """The bundled spec behind this machine, before the user's changes."""
     _edits: tuple[WordedEdit, ...] = field(default=(), init=False)
+    _kept_checks: dict[str, Property] = field(default_factory=dict, init=False)
+    """By the name of its property, each check that a variation has renewed. See `storage.kept_checks`."""
     origin: functools.partial[Machine] | None = field(default=None, init=False)
     """The call of a bundled spec that built this machine, or the one that it is a variation of."""

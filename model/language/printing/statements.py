@@ -252,17 +252,11 @@ def _write(update: Update, wording: Wording) -> str:
     return f"{cell} {'+=' if update.adds else '='} {wording.text(update.value, {})}"
 
 
-def wordings_of_listing(machine: Machine, last: Action) -> Iterator[HelperWording]:
-    """Yield the wordings of a listing that has come as far as ``last``. They number helpers in order of appearance.
-
-    Variations select guards and writes by these texts, so those of versions 0.10.0 and 0.3.0 come before today's.
-    """
-    for version in ("0.10.0", "0.3.0", "today"):
-        wording = HelperWording(machine, constructs=True)
-        wording.is_as_released = version == "0.3.0"
-        wording.keeps_parameter_names = version != "today"
-        next(part for part in behaviour(machine, wording) if part.name == last.name)
-        yield wording
+def wording_of_listing(machine: Machine, last: Action) -> HelperWording:
+    """Return the wording of a listing that has come as far as ``last``. It numbers helpers in order of appearance."""
+    wording = HelperWording(machine, constructs=True)
+    next(part for part in behaviour(machine, wording) if part.name == last.name)
+    return wording
 
 
 def printed_guard(action: Action, guard: Guard, wording: Wording) -> str:

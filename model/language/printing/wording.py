@@ -32,8 +32,6 @@ class Wording:
 
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
-        self.is_as_released = False
-        """Print as version 0.3.0 did, because variations select guards and writes by that text."""
         self._bound: dict[int, str] = {}
         """The names of the open quantifiers' symbols, by uid. Generated quantifiers reuse a name."""
 
@@ -69,7 +67,7 @@ class Wording:
                 return self._indexed(definition.label or definition.name, arguments, env), ATOM
             case After(body=body):
                 return f"after({self.text(body, env)})", ATOM
-            case Ite() if not self.is_as_released and (word := extreme(expr)):
+            case Ite() if word := extreme(expr):
                 return f"{word}({', '.join(self.text(value, env) for value in _candidates(expr))})", ATOM
             case Ite(condition=c, then=t, otherwise=e):
                 return f"ite({', '.join(self.text(x, env) for x in (c, t, e))})", ATOM
@@ -94,8 +92,6 @@ class Wording:
 
     def _visible_names(self, expr: Expr, env: Mapping[int, int]) -> set[str]:
         """The names of the parameters that ``expr`` mentions. A helper's quantifier may use the same ones."""
-        if self.is_as_released:
-            return set()
         return {symbol.name for symbol in free_symbols(expr) if symbol.uid not in env and symbol.uid not in self._bound}
 
     def _within(self, expr: Expr, env: Mapping[int, int], strength: int) -> str:

@@ -113,6 +113,11 @@ def with_definedness(machine: Machine, selected: Collection[str]) -> tuple[str, 
     return (*selected, *needed) if selected else ()
 
 
+def is_check_of(claim: Property, owner: str, at: Location) -> bool:
+    """Return whether the language generated ``claim`` for the action or property ``owner``, which stands ``at``."""
+    return claim.is_generated and claim.at == at and claim.name.rstrip("_") == f"{owner}_is_well_defined"
+
+
 def _declare(machine: Machine, owner: str, kind: PropertyKind, defined: Expr | None, at: Location) -> None:
     if defined is not None:
         name = f"{owner}_is_well_defined"

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from model.language.printing.statements import printed_guard, wordings_of_listing
+from model.language.printing.statements import printed_guard, wording_of_listing
 from model.language.python.errors import Location, SpecError, where
 from model.language.python.origins import Site
 from model.language.python.source import source_of
@@ -119,11 +119,11 @@ def selector(machine: Machine, action: Action, text: str) -> str | Place:
         return text
     wanted = _words(text.strip().removeprefix("require "))
     candidates = _candidates(action)
-    for wording in wordings_of_listing(machine, action):
-        for candidate in candidates:
-            printed = printed_guard(action, candidate.guard, wording)
-            if wanted in (_words(printed), _words(f"{candidate.guard.name}: {printed}")):
-                return Place.of(text, _fingerprint(candidate), list(map(_fingerprint, candidates)))
+    wording = wording_of_listing(machine, action)
+    for candidate in candidates:
+        printed = printed_guard(action, candidate.guard, wording)
+        if wanted in (_words(printed), _words(f"{candidate.guard.name}: {printed}")):
+            return Place.of(text, _fingerprint(candidate), list(map(_fingerprint, candidates)))
     return text
 
 
