@@ -26,6 +26,8 @@ class Graph:
         self.at: Location | None = None
         self.nodes: list[Node] = []
         self._known: dict[tuple[str, tuple[Node, ...], int, bool], Node] = {}
+        self._negations: dict[Node, Node] = {}
+        """Each conjunction asks for those of all its parts."""
         self.true: Final = self._node("const", (), 1, True, 1, 1)
         self.false: Final = self._node("const", (), 0, True, 0, 0)
 
@@ -34,6 +36,7 @@ class Graph:
         other = copy.copy(self)
         other.nodes = self.nodes.copy()
         other._known = self._known.copy()
+        other._negations = self._negations.copy()
         return other
 
     def _node(self, op: str, args: tuple[Node, ...], value: int, boolean: bool, low: int, high: int) -> Node:
@@ -194,9 +197,17 @@ class Graph:
 
     def no(self, a: Node) -> Node:
         """The negation of ``a``."""
+        negation = self._negations.get(a)
+        if negation is not None:
+            return negation
         if a.op == "const":
-            return self.truth(not a.value)
-        return a.args[0] if a.op == "not" else self._node("not", (a,), 0, True, 0, 1)
+            negation = self.truth(not a.value)
+        elif a.op == "not":
+            negation = a.args[0]
+        else:
+            negation = self._node("not", (a,), 0, True, 0, 1)
+        self._negations[a] = negation
+        return negation
 
     def both(self, parts: Iterable[Node]) -> Node:
         """The conjunction of ``parts``."""

@@ -44,6 +44,10 @@ class Grounder:
         """The results of `_version` for the writes of this grounder."""
         self._chains: dict[tuple[object, ...], list[Node]] = {}
         self._written: Mapping[int, Node] = {}
+        self._writes_by_bit: dict[int, list[tuple[int, Node]]] | None = None
+        """The same for each variable, once `_version` has needed them."""
+        self._operands: dict[tuple[int, str], tuple[Expr, list[Expr]]] = {}
+        """Of each chain, by its identity. Holding the chain keeps that unique."""
         self.every_clash_enables = False
         """Whether a guard after writes is true if any of them clash, as stored certificates may state it."""
 
@@ -56,18 +60,23 @@ class Grounder:
         other._version_of = {}
         other._done = self._done.copy()
         other._chains = self._chains.copy()
+        other._operands = self._operands.copy()
         return other
 
     def reading(self, written: Mapping[int, Node]) -> Grounder:
         """A grounder for the middle of a step, where these cells have new values."""
         other = copy.copy(self)
         other._written, other._version_of, other._chains = {**self._written, **written}, {}, {}
+        other._writes_by_bit = None
         return other
 
     def ground(self, expr: Expr, env: Environment, after: bool = False) -> Node:
         """Ground ``expr`` with the raw values of ``env``, keyed by symbol uid. ``after`` reads the next state."""
         shape, free, reads = self._shapes.of(expr)
-        key = (shape, after, self._version(reads) if self._written else 0, *[env[uid] for uid in free])
+        version = self._version_of.get(reads)
+        if version is None:
+            version = self._version_of[reads] = self._version(reads)
+        key = (shape, after, version, *map(env.__getitem__, free))
         found = self._done.get(key)
         if found is None:
             found = self._build(expr, env, after)
@@ -76,11 +85,12 @@ class Grounder:
 
     def _version(self, reads: int) -> int:
         """A number for the values that the step has written so far to the variables ``reads``. 0 is for none."""
-        if (version := self._version_of.get(reads)) is None:
-            bit, variables = self._shapes.bit, self.numbers.variables
-            written = frozenset((cell, new) for cell, new in self._written.items() if bit(variables[cell]) & reads)
-            version = self._version_of[reads] = self._versions.setdefault(written, len(self._versions))
-        return version
+        if self._writes_by_bit is None:
+            self._writes_by_bit = {}
+            for cell, new in self._written.items():
+                self._writes_by_bit.setdefault(self._shapes.bit(self.numbers.variables[cell]), []).append((cell, new))
+        relevant = [writes for bit, writes in self._writes_by_bit.items() if bit & reads]
+        return self._versions.setdefault(frozenset().union(*relevant), len(self._versions))
 
     def bindings(
         self, symbols: tuple[Symbol, ...], env: Environment, ranges: Sequence[Sequence[int]] = ()
@@ -142,8 +152,11 @@ class Grounder:
 
     def _chain(self, expr: Expr, op: str, env: Environment, after: bool) -> list[Node]:
         """Ground the operands of a chain of ``op``. Stored certificates need it to continue inside an encoding."""
+        chain = id(expr), op
+        if chain not in self._operands:
+            self._operands[chain] = expr, operands(expr, op)
         parts = []
-        for each in operands(expr, op):
+        for each in self._operands[chain][1]:
             if isinstance(each, Let) and each.definition.is_encoding:
                 inner = each.environment(env)
                 key = (each.definition, op, after, *inner.values())
