@@ -50,9 +50,11 @@ def run_blocks(of: PropertyVerdict, *, verbose: bool = False) -> Iterator[Block]
         yield f"Note on this trace: {of.note}."
 
 
-def main_table(main: Sequence[MainVerdict]) -> Table:
-    """Return a row for each main property."""
-    return Table((), [(verdict.name, Status(verdict.word), verdict.sentence) for verdict in main])
+def main_table(main: Sequence[MainVerdict]) -> Block:
+    """Return a row for each main property. Markdown has no table without a head."""
+    rows = [(verdict.name, Status(verdict.word), verdict.sentence) for verdict in main]
+    with_head = Table(("property", "verdict", "what it says"), rows)
+    return Lines([Only(Medium.COMMENT, [with_head]), Only(~Medium.COMMENT, [Table((), rows)])])
 
 
 def properties_table(properties: Iterable[PropertyVerdict]) -> Table:

@@ -38,12 +38,17 @@ _MENTION: Final = re.compile(r"(\S*@\w\S*)")
 """A word with a mention. GitHub notifies the person even after a backslash, but not in code."""
 _WORD: Final = re.compile(r"(?:\w\([^()]*\)|\S)+")
 """A call is one word, even with spaces between its arguments."""
-_CODE: Final = re.compile(
-    r"((?:\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\)|\.\w+)?|\b\w+\([^()]*\)|(?<![\w-])--\w[\w-]*)+)"
+_CODE_FORMS: Final = (
+    r"(?<![\w./-])[\w./-]*\w\.py\b(?::\d+)?",  # a Python file, and its line
+    r"\b\w+=[\w.,-]*\w",  # an assignment
+    r"\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\)|\.\w+)?",  # a name with an underscore
+    r"\b\w+\([^()]*\)",  # a call
+    r"(?<![\w-])--\w[\w-]*",  # an option
 )
-"""An assignment, a name with an underscore, a call, or an option. Two code spans may not touch."""
-_LONGEST_FORMULA: Final = 120
-"""In characters. That is a line of a comment."""
+_CODE: Final = re.compile(f"((?:{'|'.join(_CODE_FORMS)})+)")
+"""Two code spans may not touch, so neighbours become one."""
+_LONGEST_FORMULA: Final = 160
+"""In characters. That is about two lines in a cell of a comment's table."""
 
 
 def to_markdown(blocks: Iterable[Block]) -> str:
