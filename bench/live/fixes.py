@@ -16,9 +16,9 @@ from bench.live.client import Object, path_of
 from bench.live.cluster import LiveCluster
 from bench.live.play import Run, UnusableError
 from bench.live.score import ask_about
+from gangproof.review.fixes.goals import Goal
 from gangproof.review.fixes.results import Problem
-from gangproof.review.fixes.search import _Search
-from gangproof.review.fixes.trials import Goal
+from gangproof.review.fixes.search import _FixSearch
 from reference.parsing.pruning import REMOVED
 
 _STEP = re.compile(r"^  (?:(To your files|By hand): +| +(?=kubectl |sleep ))(.*)", re.MULTILINE)
@@ -56,17 +56,20 @@ def apply_first(run: Run, snapshot: Object) -> Object:
 def _first_fix(file: Path) -> tuple[Object, Path]:
     """Return the first fix and its directory. If all gangs only wait, it is the fix that starts the oldest one now."""
     asked: list[str] = []
-    solve = _Search.solve
+    solve = _FixSearch.solve
+    fixed: list[_FixSearch] = []
 
-    def until_a_fix(search: _Search, goal: Goal) -> Problem:
+    def until_a_fix(search: _FixSearch, goal: Goal) -> Problem:
         """The later problems do not change the first fix, and would take most of the CPU time."""
-        if (problem := solve(search, goal)).fixes:
-            search._trials.allowed = 0
-            search._solutions.clear()
+        if search in fixed:
+            return Problem(None, (goal.gang,), only_waits=True)
+        problem = solve(search, goal)
+        if problem.fixes:
+            fixed.append(search)
         return problem
 
     for fixes in (file.with_name("fixes"), file.with_name("asked")):
-        with mock.patch.object(_Search, "solve", until_a_fix):
+        with mock.patch.object(_FixSearch, "solve", until_a_fix):
             answer = ask_about("review", file, "--fixes", fixes, "--skip-waiting", "--time-limit=90", *asked)
         problems = answer["fixes"]
         for problem in problems:

@@ -37,7 +37,7 @@ def prospects(
     Outlooks still open after ``time_limit`` seconds are UNKNOWN.
     """
     # Many modules import this one only for its types.
-    from gangproof.analysis.outlooks import Outlooks
+    from gangproof.analysis.outlooks.diagnoses import Outlooks
     from gangproof.analysis.verification.analysis import Analysis
 
     return Outlooks(analysis or Analysis(cluster, policy, options, run), time_limit).prospects(gangs)

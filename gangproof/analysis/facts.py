@@ -1,18 +1,29 @@
-"""What is known about one snapshot under one scheduler without a search: its model, caveats, proofs and first run."""
+"""What is known about one snapshot under one scheduler without a search: its model, caveats, proofs and first run.
+
+Every question of a review needs the same groundwork, so `Facts` computes each piece once, on first use:
+
+- The caveats say what the input or the model leaves out. ``support`` judges which answers they allow.
+- The rules say what a proof may assume about the scheduler. Some work may or may not end, so they come in two forms:
+  at worst all such work stays, which a HOLDS must allow for, and at best it ends, which a violation must.
+- The present is the state after all that the scheduler and the controllers do before any work ends, in the likeliest
+  order of events. For example, a waiting gang evicts a pod, the pod's replacement waits, and nothing else changes.
+
+`Analysis` adds the searches.
+"""
 
 # float: seconds only
 from __future__ import annotations
 
-import contextlib
 import functools
 import math
 import sys
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
 from gangproof.analysis.conditions import Condition
+from gangproof.analysis.overdue_evictions import overdue_evictions
 from gangproof.analysis.policies import indirect_doubts, policy_doubts
 from gangproof.analysis.profiles.registry import (
     installation_caveats,
@@ -23,7 +34,7 @@ from gangproof.analysis.profiles.registry import (
 )
 from gangproof.analysis.proofs.prover import Hint, Prover
 from gangproof.analysis.regions import effort
-from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support, victim_races
+from gangproof.analysis.support import Support, victim_races
 from gangproof.analysis.verification.budget import Budget, Exhausted, past_deadline
 from gangproof.analysis.verification.expected import expected_caveats, input_caveats
 from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
@@ -37,7 +48,7 @@ from reference.cluster.cards import has_shares
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime
-from reference.dynamics import Action, Event, Model, State, Transitions, variants
+from reference.dynamics import Action, Event, Model, State, Transitions
 from reference.dynamics.pods import is_held
 from reference.dynamics.stranded import stranded
 from reference.framework import PolicyRun
@@ -62,7 +73,11 @@ COVERED_RACES: Final = frozenset(
 )
 """The races of schedulers that the proofs allow for. With any other, only a complete search decides."""
 _MIN_ROUNDS: Final = 2
+"""Even in the largest cluster, the present follows the first victims until they have returned."""
+_ROUNDS_SHARE: Final = 4
+"""Further rounds of evictions get this part of ``effort``. The searches need the rest."""
 _MAX_FIRST_PARTS: Final = 8
+"""A cycle that evicts pods which it has just bound is played in parts. This bounds how many count as one cycle."""
 _SHARED_CARDS: Final = Caveat(Feature.DEVICES.value, "the analysis does not know which card a share of a device is on")
 _UNSETTLED: Final = Caveat.of(
     CaveatCode.PREEMPTION_LOOP,
@@ -81,7 +96,9 @@ class Facts:
         self.profile = profile_of(None if options else system_of(policy))
         self.model = Model(cluster, scheduler_of(policy, options), known)
         self.has_known_races = self.model.scheduler.races <= COVERED_RACES
-        if uncertain := stranded(self.model) | crowded_out(self.model, self._counting):
+        """Whether the proofs cover every race of the scheduler."""
+        uncertain = stranded(self.model) | crowded_out(self.model, self._counting)
+        if uncertain:  # batch work that may never get the pods that it needs to finish
             self.model = Model(cluster, self.model.scheduler, known, uncertain=uncertain)
         self.admits_in_order = True
         """Whether a scheduler with an admission step gives its quota to the same gangs in every first state."""
@@ -95,10 +112,13 @@ class Facts:
         self.budget = Budget(0, 0)
         """The budget of the question that is being answered."""
 
+    # Caveats
+
     @cached_property
-    def _reduced(self) -> tuple[Cluster, tuple[Caveat, ...]]:
+    def _unsupported_features(self) -> tuple[Caveat, ...]:
         scheduler = self.model.scheduler
-        return reduce_with_caveats(self.cluster, scheduler.policy.supported(scheduler.options), self.policy)
+        _, caveats = reduce_with_caveats(self.cluster, scheduler.policy.supported(scheduler.options), self.policy)
+        return caveats
 
     @property
     def caveats(self) -> tuple[Caveat, ...]:
@@ -106,7 +126,8 @@ class Facts:
         own = (*stand_in_caveats(self.cluster, self.policy), *input_caveats(self.cluster), *self._leaks)
         if self._has_shares:
             own += (_SHARED_CARDS,)
-        return tuple(dict.fromkeys((*own, *self._reduced[1], *self._installation_caveats, *self.model.caveats)))
+        every = (*own, *self._unsupported_features, *self._installation_caveats, *self.model.caveats)
+        return tuple(dict.fromkeys(every))
 
     @cached_property
     def _leaks(self) -> tuple[Caveat, ...]:
@@ -134,7 +155,9 @@ class Facts:
 
     @cached_property
     def _behind_policies(self) -> tuple[Caveat, ...]:
-        if not (caveats := policy_doubts(self.cluster)):
+        """The doubts about gangs that wait for work which an admission policy may keep from ending."""
+        caveats = policy_doubts(self.cluster)
+        if not caveats:
             return ()
         gangs = self.model.snapshot.gangs
         started = {name for name, gang in gangs.items() if gang.has_started}
@@ -150,7 +173,8 @@ class Facts:
         if self.model.may_evict:
             names.update(self.rules.at_risk if self.rules else gangs)
             names.update(pod.application for pod in self.cluster.running if pod.name in self.evictable)
-        if kueue := self.cluster.settings.kueue:
+        kueue = self.cluster.settings.kueue
+        if kueue:
             names.update(workload.name for workload in kueue.workloads if workload.is_evicted)
             if kueue.pods_ready:
                 names.update(name for name, gang in gangs.items() if gang.status.holds_quota and gang.lacks_pods)
@@ -168,39 +192,10 @@ class Facts:
             return {name for name, gang in present.gangs.items() if gang.was_admitted} - present.looping
 
         if self._contradictions is None:
-            self._contradictions = (*self.support.contradictions(starting), *self._overdue_evictions(budget))
+            self._contradictions = (*self.support.contradictions(starting), *overdue_evictions(self, budget))
         return self._contradictions
 
-    def _overdue_evictions(self, budget: Budget) -> Iterator[Caveat]:
-        """Name the gangs that evict at once in the model, although the scheduler has had the time and has not."""
-        cluster, delay = self.cluster, self.model.scheduler.eviction_delay
-        refused = [gang for gang in cluster.statuses if gang.message and gang.definition.created and cluster.taken_at]
-        ages = {gang.name: ((cluster.taken_at or 0) - gang.definition.created) // 1_000_000 for gang in refused}
-        if not ages or (self.rules and not self.rules.evicts()):
-            return
-        old = [g.name for g in refused if ages[g.name] > (delay(cluster, g.definition) or 60 * PATIENCE_MINUTES)]
-        overdue = sorted({each.preemptor for each in self.first_cycle.evictions}.intersection(old))
-        if not overdue:
-            return
-        for name in self._relying_on(overdue, old, budget):
-            late = name if name in overdue else overdue[0]
-            text = f"the evictions that would make room for {late} have not happened in {ages[late]} s"
-            yield Caveat(
-                OVERDUE_EVICTION, text, name, effects=Effect.BLOCKS | Effect.FREES_ROOM | Effect.SKIPS_EVICTION
-            )
-
-    def _relying_on(self, preemptors: list[str], old: list[str], budget: Budget) -> list[str]:
-        """Return the gangs whose answers may change if these do not evict, nor any ``old`` gang in their place."""
-        present, start = self.present(), self.model.initial
-        others = [n for n, g in start.gangs.items() if g.left and n not in preemptors and present.has_started(n)]
-        with contextlib.suppress(Exhausted):
-            if others:
-                without = DefaultRuns(self.model, budget).settle(variants.without_requests(start, old))
-                others = [name for name in others if not without.has_started(name)]
-            may_wait = (prover := self.prover(budget)) is None or prover.may_wait_without_evictions()
-            if not (others or present.failed or may_wait):  # the rest starts when the victims end
-                return [name for name in preemptors if present.has_started(name) or self.alone(name, budget).evictions]
-        return [*preemptors, *others]
+    # Rules
 
     def rules_for(self, cluster: Cluster) -> Rules:
         """Return the rules of the profile for a variant of the snapshot."""
@@ -218,11 +213,12 @@ class Facts:
     def rules_at_best(self) -> Rules:
         """What proofs may assume if all work that may end does end."""
         assert self.rules is not None
-        is_sure = not self._unsure and all(each.is_certain for each in self.model.endings(self.model.snapshot))
+        is_sure = not self._unsure and all(ending.is_certain for ending in self.model.endings(self.model.snapshot))
         return self.rules if is_sure else self.rules_for(at_best(self.model))
 
     @cached_property
     def _unsure(self) -> list[str]:
+        """The workloads that are no services, but may never end."""
         model = self.model
         batch = (name for name in model.snapshot.members if model.workloads[name].lifetime is not Lifetime.SERVICE)
         return [name for name in batch if may_stay(model, name)]
@@ -248,7 +244,8 @@ class Facts:
         self, budget: Budget, *, blocked: Collection[str] = (), solve: Collection[str] = ()
     ) -> Mapping[str, str]:
         """Return the gangs that are not proved to start, each with the reason. The ``blocked`` ones may never start."""
-        if prover := self.prover(budget):
+        prover = self.prover(budget)
+        if prover:
             unproved = prover.may_wait(budget, blocked=blocked, solve=solve)
             if self.cluster.release:
                 for name in prover.proved_by_priority().intersection(prover.may_wait_without_evictions()):
@@ -263,7 +260,8 @@ class Facts:
         """Return those of the gangs that are proved to start under conditions on evictions, each with those."""
         if not (self.rules and self.has_known_races):
             return {}
-        if not (conditions := self.rules.eviction_conditions()):
+        conditions = self.rules.eviction_conditions()
+        if not conditions:
             return {}
         prover = Prover(self.model, self.rules.assuming(conditions), self.profile.counting, lambda _: False)
         unproved = prover.may_wait(budget, blocked=blocked, solve=names)
@@ -288,17 +286,19 @@ class Facts:
         if not self.model.scheduler.has_admission or self.model.snapshot.gangs[gang].status.holds_quota:
             return True
         gangs = self.present().gangs
-        if all(each.status.holds_quota or not each.left for each in gangs.values()):
+        if all(other.status.holds_quota or not other.left for other in gangs.values()):
             return True
         needs_quota = gang in gangs and gangs[gang].status.holds_quota
-        return self.admits_in_order and not (needs_quota and any(gang not in each for each in self._other_admissions))
+        if not self.admits_in_order:
+            return False
+        return not needs_quota or all(gang in admitted for admitted in self._other_admissions)
 
     @cached_property
     def _other_admissions(self) -> list[set[str]]:
         """The gangs that get quota in each first cycle that serves only some."""
         model, scheduler = self.model, self.model.scheduler
         first = next(Transitions(model).initial_states())
-        served = (each.subjects for each in scheduler.actions(model, first) if each.event is Event.CYCLE)
+        served = (action.subjects for action in scheduler.actions(model, first) if action.event is Event.CYCLE)
         return [{*scheduler.admit(scheduler.with_only(model.cluster_of(first), names)).enqueued} for names in served]
 
     @property
@@ -320,7 +320,7 @@ class Facts:
     def preemptible_admissions(self) -> Collection[str]:
         """The gangs whose admission a preemption may take back."""
         kueue = self.cluster.settings.kueue
-        return {each.name for each in kueue.workloads} if kueue and kueue.preempts else ()
+        return {workload.name for workload in kueue.workloads} if kueue and kueue.preempts else ()
 
     def may_lose_pods(self, workload: str) -> bool:
         """Return whether the scheduler may evict a pod of this workload, now or once it is bound."""
@@ -341,8 +341,10 @@ class Facts:
     def _beginning(self) -> tuple[State, Placement]:
         """The likeliest state in which the scheduler first runs, and its decisions there."""
         model, state = self.model, self.model.initial
-        while names := model.controllers.competing(state):
-            state = model.next_state(state, Action(Event.CREATE, (names[0],)))
+        competing = model.controllers.competing(state)
+        while competing:  # the oldest controller wins each race for a ResourceQuota
+            state = model.next_state(state, Action(Event.CREATE, (competing[0],)))
+            competing = model.controllers.competing(state)
         with past_deadline(), Budget(math.inf, sys.maxsize).charged():
             return state, model.cycle(model.controllers.create(state)).placement
 
@@ -354,7 +356,8 @@ class Facts:
     @cached_property
     def victim_races(self) -> dict[str, str]:
         """The gangs whose first admission depends on the order in which victims stop, each with such an order."""
-        model, (state, _) = self.model, self._beginning
+        model = self.model
+        state, _ = self._beginning
         with past_deadline(), Budget(math.inf, sys.maxsize).charged():
             return victim_races(model.cycle(model.controllers.create(state)).caveats)
 
@@ -368,7 +371,7 @@ class Facts:
         if self._present is None:
             model, unlimited = self.model, Budget(math.inf, sys.maxsize)
             state, _ = self._beginning
-            rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // 4))
+            rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // _ROUNDS_SHARE))
             try:
                 cycles = model.cycles(state)
                 # The parts of the first cycle are no further rounds. With random victims, they rarely come to an end.
@@ -406,7 +409,7 @@ class Facts:
         if self.cluster.release and after.evictions:
             state = model.controllers.create(before)
             found = installation_caveats(model.cluster_of(state), self.policy, lambda: model.cycle(state).placement)
-            model.caveats.update(dict.fromkeys(each for each in found if each.gang))
+            model.caveats.update(dict.fromkeys(caveat for caveat in found if caveat.gang))
         return after
 
     def waiting(self) -> list[str]:

@@ -56,7 +56,7 @@ class ExactNodes:
 
     def _reserve(self, node: str, crowded: Shape | None) -> IntVar:
         literal = self._program.flag()
-        if crowded and node in self._room.slots_of(crowded)[0]:
+        if crowded and node in self._room.slots_of(crowded).by_node:
             self._program.model.add(literal <= self._is_full(node, crowded))
         self._reservations[node].append(literal)
         return literal
@@ -83,7 +83,7 @@ class ExactNodes:
     def _new_stop(self, shape: Shape) -> IntVar:
         """Return a literal that is true only if each node is too full for this pod, or reserved for another."""
         closed = self._program.flag()
-        for node in sorted(self._room.slots_of(shape)[0]):
+        for node in sorted(self._room.slots_of(shape).by_node):
             self._program.model.add_bool_or([~closed, self._is_full(node, shape), *self._reservations[node]])
         return closed
 

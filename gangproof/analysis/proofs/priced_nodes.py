@@ -46,7 +46,7 @@ class _Pool:
 
     def _new_costs(self, shape: Shape) -> tuple[int, ...]:
         """Return for each node the least price of pods that close it. Any pod may do that through a rule."""
-        usable, free = self._room.slots_of(shape)[0], self._room.free
+        usable, free = self._room.slots_of(shape).by_node, self._room.free
         asked = [(name, amount) for name, amount in shape.request.items() if amount > 0]
 
         def cost(node: str) -> int:

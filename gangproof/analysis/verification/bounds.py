@@ -1,9 +1,16 @@
 """Counting arguments which prove that a gang finds room, wherever the scheduler puts the other pods.
 
-A node has a number of slots for a pod. Another pod takes away at most ceil(its request / this request) of them, in the
-resource where that is largest. If all competing pods together cannot take every slot, the pod fits.
+A node has a number of slots for a pod: how many such pods fit there. A competing pod takes away at most
+ceil(its request / this request) of them, in the resource where that is largest. If all competing pods together cannot
+take every slot, the pod fits.
 
-That overrates small competitors, so a second bound counts their dominant ``Shares``.
+For example, three nodes have 8 GPUs each, so they have 6 slots for a pod of 4 GPUs. A rival's two pods of 5 GPUs take
+at most 2 slots each. That leaves 2, so a gang of two such pods always fits.
+
+This overrates small competitors, so a second bound counts their dominant ``Shares``. A gang is short of room only if
+both bounds say so. Quotas are counted in the same way, with amounts in place of slots.
+
+A gang that is stuck lacks at least one pod, so it takes its whole claim but its smallest pod.
 """
 
 from __future__ import annotations
@@ -12,7 +19,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, lru_cache, partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.quotas import Quota, Quotas
@@ -33,6 +40,22 @@ from reference.cluster.edits import is_long_running, without_foreign
 from reference.framework.neighbourhood import Neighbourhood, selects
 
 UNLIMITED: Final = 2**40
+"""The slots for a pod that requests nothing. No cluster has that many pods."""
+
+
+class Slots(NamedTuple):
+    """How many pods of one shape fit on each node that holds any, on all of them, and on the roomiest."""
+
+    by_node: dict[str, int]
+    total: int
+    most: int
+
+
+class Taken(NamedTuple):
+    """The most that a claim takes from a supply, and what the smallest pod that it asks for takes."""
+
+    whole: int
+    smallest: int
 
 
 def slots_in(free: Mapping[str, int], request: Resources) -> int:
@@ -40,7 +63,8 @@ def slots_in(free: Mapping[str, int], request: Resources) -> int:
     least = None
     for name, amount in request.items():
         if amount > 0 and (name != PODS or PODS in free):
-            if (count := free.get(name, 0) // amount) <= 0:
+            count = free.get(name, 0) // amount
+            if count <= 0:
                 return 0
             if least is None or count < least:
                 least = count
@@ -97,20 +121,23 @@ class Room:
         self._moving = [replacement(pod) for name in moving for pod in inventory.pods_of(name)]
         self._used = self.quotas.usage(self.fixed)
         self.overrun = self.quotas.overrun()
-        self._has_gates = any(q.max_applications or any(n.applications for n in q.limits) for q in cluster.queues)
-        fixed = without_foreign(cluster, {each.name for each in self._moving}) if moving else cluster
+        self._has_gates = any(
+            queue.max_applications or any(limit.applications for limit in queue.limits) for queue in cluster.queues
+        )
+        """Whether some queue has a gate, which is a limit on the number of applications."""
+        fixed = without_foreign(cluster, {pod.name for pod in self._moving}) if moving else cluster
         free = replace(fixed, running=self.fixed).free_by_node()
         self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
         self._shapes: dict[tuple[Resources, Constraints, InterPodConstraints | None], Shape] = {}
         self._eligible: dict[Constraints, frozenset[str]] = {}
-        self._slots: dict[Shape, tuple[dict[str, int], int, int]] = {}
+        self._slots: dict[Shape, Slots] = {}
         self._meeting: dict[tuple[Shape, Shape], bool] = {}
         self._costs: dict[tuple[Shape, Shape], int] = {}
         # A fixed point asks about the same claims in every round.
-        self._taken_by = cache(lambda shape: cache(partial(self._slots_taken, shape)))
-        self._shared_by = cache(lambda shape: cache(partial(self._share_taken, shape)))
-        self._shares_of, self._sizes = cache(self._shares), cache(self._sizes_near)
-        self._crowded = cache(self._crowded_nodes)
+        self.slots_taken = cache(lambda shape: cache(partial(self._slots_taken, shape)))
+        self.shares_taken = cache(lambda shape: cache(partial(self._share_taken, shape)))
+        self.shares_of = cache(self._shares)
+        self._sizes = cache(self._sizes_near)
 
     @cached_property
     def _competing_terms(self) -> set[PodAffinityTerm]:
@@ -120,11 +147,12 @@ class Room:
         pods = [group.neighbours for app in now.cluster.applications for group in app.task_groups]
         pods += [pod.neighbours for name in unfinished for pod in now.pods[name] if not is_long_running(pod)]
         pods += [pod.neighbours for name in now.holders for pod in now.pods[name]]
-        pods += [each.neighbours for each in self._moving]
-        return {term for each in pods for term in each.anti_affinity}
+        pods += [pod.neighbours for pod in self._moving]
+        return {term for rules in pods for term in rules.anti_affinity}
 
     @cached_property
-    def _around(self) -> Neighbourhood:
+    def _neighbourhood(self) -> Neighbourhood:
+        """The fixed pods, as the rules between pods see them."""
         cluster, around = self.inventory.cluster, Neighbourhood()
         around.nodes.update((node.name, node) for node in cluster.nodes)
         groups = (*self._moving, *(group for app in cluster.applications for group in app.task_groups))
@@ -135,9 +163,10 @@ class Room:
         return around
 
     @cached_property
-    def _coming(self) -> list[Claim]:
+    def coming(self) -> list[Claim]:
         """The services that may start before any gang, and then keep all their pods."""
-        moving = [Claim("", [], (), (), [(self.shape(each), 1) for each in self._moving])] if self._moving else []
+        held = [(self.shape(pod), 1) for pod in self._moving]
+        moving = [Claim(name="", asks=[], bound=(), quotas=(), held=held)] if held else []
         return [] if self._busy else [*map(self.claim, self.inventory.coming), *moving]
 
     def left_of(self, quota: Quota) -> dict[str, int]:
@@ -158,172 +187,105 @@ class Room:
         has_rules = (
             own.has_required_rules
             or any(selects(term.selector, own) for term in self._competing_terms)
-            or any(self._around.anti_affinity.selecting(own))
+            or any(self._neighbourhood.anti_affinity.selecting(own))
         )
         key = (group.pod_resource, group.constraints, own if has_rules else None)
         return self._shapes.get(key) or self._shapes.setdefault(key, Shape(*key))
 
     def eligible(self, constraints: Constraints) -> frozenset[str]:
         """Return the schedulable nodes that selectors, affinity and taints allow."""
-        if (found := self._eligible.get(constraints)) is None:
-            names = [n.name for n in self.inventory.cluster.nodes if n.schedulable and n.admits(constraints)]
+        found = self._eligible.get(constraints)
+        if found is None:
+            nodes = self.inventory.cluster.nodes
+            names = [node.name for node in nodes if node.schedulable and node.admits(constraints)]
             found = self._eligible[constraints] = frozenset(names)
         return found
 
     def short_of_nodes(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
         """Return the claims that may find no node. With ``stuck``, all have started and each rival lacks a pod."""
         found: set[str] = set()
-        users: dict[Shape, list[Claim]] = {}
+        asking_for: dict[Shape, list[Claim]] = {}
         for claim in claims:
-            if (app := self.inventory.left.get(claim.name)) and any(near.required for near in app.all_topology):
+            gang = self.inventory.left.get(claim.name)
+            if gang and any(topology.required for topology in gang.all_topology):
                 found.add(claim.name)
             for shape, _ in claim.asks:
-                users.setdefault(shape, []).append(claim)
-        for shape, own in users.items():
-            slots, coming = self.slots_of(shape)[1], self._coming
-            short = set(self._short(slots, self._taken_by(shape), own, rivals, coming, stuck))
+                asking_for.setdefault(shape, []).append(claim)
+        for shape, asking in asking_for.items():
+            slots = self.slots_of(shape).total
+            short = set(self.short_claims(slots, self.slots_taken(shape), asking, rivals, self.coming, stuck=stuck))
             if short and shape.neighbours is None and slots:
-                supply = self._shares_of(shape).supply
-                short.intersection_update(self._short(supply, self._shared_by(shape), own, rivals, coming, stuck))
+                supply, taken = self.shares_of(shape).supply, self.shares_taken(shape)
+                short.intersection_update(self.short_claims(supply, taken, asking, rivals, self.coming, stuck=stuck))
             found |= short
         return found
 
     def short_of_quota(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
         """Return the claims that a quota may stop. The arguments are those of ``short_of_nodes``."""
         found: set[str] = set()
-        sharing, coming = _by_quota(rivals), _by_quota(self._coming)
+        rivals_in, services_in = _by_quota(rivals), _by_quota(self.coming)
         fixed = {(pod.queue, pod.user, pod.application) for pod in self.fixed if pod.application}
         started = Counter(quota for leaf, user, _ in fixed for quota in self.quotas.of(leaf, user))
-        for quota, own in _by_quota(claims).items():
-            others, services = sharing.get(quota, []), coming.get(quota, [])
-            count = len(others) + len(services) + started[quota]
-            if not stuck and not self._busy and quota.applications is not None and count >= quota.applications:
-                found.update(claim.name for claim in own if not claim.bound)
-            for name, left in self.left_of(quota).items():
-                asking = [claim for claim in own if claim.size.amount(name)]
-                found.update(self._short(left, partial(_amount_taken, name), asking, others, services, stuck))
+        for quota, own_claims in _by_quota(claims).items():
+            others, services = rivals_in.get(quota, []), services_in.get(quota, [])
+            applications = len(others) + len(services) + started[quota]
+            if not stuck and not self._busy and quota.applications is not None and applications >= quota.applications:
+                found.update(claim.name for claim in own_claims if not claim.bound)
+            for resource, left in self.left_of(quota).items():
+                asking = [claim for claim in own_claims if claim.size.amount(resource)]
+                taken = partial(_amount_taken, resource)
+                found.update(self.short_claims(left, taken, asking, others, services, stuck=stuck))
         return found
-
-    def may_idle(self, claims: Sequence[Claim]) -> bool:
-        """Return whether a pod may be unable to use a node that it has reserved, while another pod could."""
-        shapes = {shape for claim in claims for shape, _ in claim.asks}
-        return len(shapes) > 1 or any(each.neighbours for each in shapes) or bool(self.short_of_quota(claims, claims))
-
-    def behind_reservations(self, claims: Sequence[Claim], stuck: Collection[str] = ()) -> list[Claim]:
-        """Return the claims that may find no node if each pod that a stuck claim lacks reserves one.
-
-        A pod keeps its reservation if it lacks quota or a rule between pods stops it. Otherwise it lacks room there,
-        so it wastes fewer slots than it would take, and only on a node that has pods. The claims in ``stuck`` may wait
-        for other reasons.
-        """
-        # A reservation does not count among the applications of a user.
-        ungated = {c: replace(c, quotas=tuple(q for q in c.quotas if not q.whose)) for c in claims}
-        while True:
-            holders = [each for each in claims if each.bound or sum(count for _, count in each.asks) > 1]
-            no_quota = self.short_of_quota(claims, holders)
-            shapes = {shape: None for each in claims for shape, _ in each.asks}
-            rivals = [ungated[each] for each in claims]
-            short = {n for shape in shapes for n in self._reserved_out(shape, shapes, rivals, no_quota)}
-            names = {*short, *no_quota, *stuck}
-            if len(kept := [each for each in claims if each.name in names]) == len(claims):
-                return kept if short else []
-            claims = kept
-
-    def _reserved_out(
-        self, shape: Shape, shapes: Iterable[Shape], claims: Sequence[Claim], no_quota: Collection[str]
-    ) -> set[str]:
-        slots, supply, most = self.slots_of(shape)
-
-        def is_idle(claim: Claim, other: Shape) -> bool:
-            return claim.name in no_quota or other.neighbours is not None
-
-        def may_waste_all(claim: Claim, other: Shape) -> bool:
-            return is_idle(claim, other) or any(n and not shape.request.amount(r) for r, n in other.request.items())
-
-        def share_taken(claim: Claim) -> tuple[int, int]:
-            shares, whole, spared = self._shares_of(shape), self._shared_by(shape)(claim)[0], []
-            for other, count in claim.asks:
-                gain = 0  # by a pod that reserves a node instead of having one
-                if self._meet(shape, other):
-                    waiting = shares.most if may_waste_all(claim, other) else shares.of_reserving(other.request)
-                    gain = waiting - shares.of(other.request)
-                whole += max(gain, 0) * count
-                spared.append(max(-gain, 0))
-            return whole, min(spared, default=0)
-
-        def slots_taken(claim: Claim) -> tuple[int, int]:
-            whole, spared = self._taken_by(shape)(claim)[0], 1
-            for other, count in (each for each in claim.asks if self._meet(shape, each[0])):
-                if may_waste_all(claim, other):
-                    whole, spared = whole + most * count, 0
-                elif _ratio(other.request, shape.request) > most:
-                    spared = 0
-            return whole, spared if all(self._meet(shape, other) for other, _ in claim.asks) else 0
-
-        def nodes_taken(claim: Claim) -> tuple[int, int]:
-            pods = len(claim.bound) + sum(count * self._meet(shape, other) for other, count in claim.asks)
-            return pods, all(self._meet(shape, other) and not is_idle(claim, other) for other, _ in claim.asks)
-
-        own = [each for each in claims if any(other is shape for other, _ in each.asks)]
-        short = set(self._short(supply, slots_taken, own, claims, self._coming, True))
-        if short and shape.neighbours is None and slots:
-            supply = self._shares_of(shape).supply
-            short.intersection_update(self._short(supply, share_taken, own, claims, self._coming, True))
-        if not short:
-            return short
-        roomy = slots.keys() - {node for other in shapes for node in self._crowded(other)}
-        return short.intersection(self._short(len(roomy), nodes_taken, own, claims, self._coming, True))
-
-    def _crowded_nodes(self, shape: Shape) -> set[str]:
-        """Return the nodes that are large enough for a pod, but not beside their services."""
-        others = self.eligible(shape.constraints) - self.slots_of(shape)[0].keys()
-        nodes = (node for node in self.inventory.cluster.nodes if node.name in others)
-        return {node.name for node in nodes if node.counted(shape.request).fits_in(node.capacity)}
 
     def blockable(self, claims: Sequence[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
         """Return the claims that nodes or quotas may stop."""
         return self.short_of_nodes(claims, rivals, stuck=stuck) | self.short_of_quota(claims, rivals, stuck=stuck)
 
-    def _short(
+    def short_claims(
         self,
         supply: int,
-        taken: Callable[[Claim], tuple[int, int]],
+        taken: Callable[[Claim], Taken],
         claims: Iterable[Claim],
         rivals: Iterable[Claim],
         services: Iterable[Claim],
+        *,
         stuck: bool,
     ) -> Iterator[str]:
-        """``taken`` gives the demand of a whole claim and of its smallest pod."""
-        groups: dict[Quota | None, list[tuple[int, str]]] = {}
-        counted = {each.name: taken(each)[0] for each in services}
-        demand = sum(counted.values()) - max(counted.values(), default=0)
+        """Yield the claims that may not fit into ``supply`` beside the rivals and the services."""
+        demand_of = {service.name: taken(service).whole for service in services}
+        least_demand = sum(demand_of.values()) - max(demand_of.values(), default=0)
+        by_gate: dict[Quota | None, list[tuple[int, str]]] = {}
         for rival in rivals:
-            if rival.name in counted:
+            if rival.name in demand_of:
                 continue
             whole, smallest = taken(rival)
+            demand = whole - smallest if stuck else whole
             if stuck and self._has_gates:
-                groups.setdefault(self._gate(rival), []).append((whole - smallest, rival.name))
-            else:
-                counted[rival.name] = whole = whole - smallest * stuck
-                if (demand := demand + whole) > supply:  # only a service may be counted as larger than its claim
-                    yield from (claim.name for claim in claims)
-                    return
+                by_gate.setdefault(self._gate(rival), []).append((demand, rival.name))
+                continue
+            demand_of[rival.name] = demand
+            least_demand += demand
+            if least_demand > supply:  # only a service may be counted as larger than its claim
+                yield from (claim.name for claim in claims)
+                return
+
+        # Only maxapplications gangs hold anything, and a claim is itself one of them. It displaces the smallest.
         displaced: dict[Quota | None, int] = {}
-        for gate, demands in groups.items():
-            # Only maxapplications gangs hold anything, and the claim itself is one of them.
+        for gate, demands in by_gate.items():
             if gate and gate.applications and len(demands) >= gate.applications:
-                demands[:] = sorted(demands)[-gate.applications :]
+                demands = sorted(demands)[-gate.applications :]
                 displaced[gate] = demands[0][0]
-            counted.update((name, demand) for demand, name in demands)
-        demand = sum(counted.values())
+            demand_of.update((name, demand) for demand, name in demands)
+
+        total_demand = sum(demand_of.values())
         for claim in claims:
-            if demand - counted.get(claim.name, displaced.get(self._gate(claim), 0)) + taken(claim)[0] > supply:
+            of_others = total_demand - demand_of.get(claim.name, displaced.get(self._gate(claim), 0))
+            if of_others + taken(claim).whole > supply:
                 yield claim.name
 
     def _shares(self, shape: Shape) -> Shares:
-        return Shares(
-            shape.request, map(self.free.__getitem__, self.slots_of(shape)[0]), self._sizes(shape.constraints)
-        )
+        free = (self.free[node] for node in self.slots_of(shape).by_node)
+        return Shares(shape.request, free, self._sizes(shape.constraints))
 
     def _sizes_near(self, constraints: Constraints) -> set[Resources]:
         """Return the size of each pod that is not fixed, and is or can be on a node that these constraints allow."""
@@ -331,44 +293,45 @@ class Room:
         groups = (group for app in self.inventory.left.values() for group in app.task_groups)
         asked = {(group.constraints, group.pod_resource) for group in (*groups, *self._moving)}
         sizes = {size for own, size in asked if not self.eligible(own).isdisjoint(nodes)}
-        return sizes.union(
-            p.resources for p in self.inventory.cluster.running if p.node in nodes and p.name not in fixed
-        )
+        bound = (pod for pod in self.inventory.cluster.running if pod.node in nodes and pod.name not in fixed)
+        return sizes.union(pod.resources for pod in bound)
 
-    def _share_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
-        share, nodes, whole, costs = self._shares_of(shape).of, self.slots_of(shape)[0], 0, []
+    def _share_taken(self, shape: Shape, claim: Claim) -> Taken:
+        share_of, nodes = self.shares_of(shape).of, self.slots_of(shape).by_node
+        whole = sum(share_of(pod.resources) for pod in claim.bound if pod.node in nodes)
+        costs = []
         for other, count in (*claim.asks, *claim.held):
-            costs.append(cost := share(other.request) if self._meet(shape, other) else 0)
+            cost = share_of(other.request) if self.share_a_node(shape, other) else 0
+            costs.append(cost)
             whole += cost * count
-        for pod in claim.bound:
-            if pod.node in nodes:
-                whole += share(pod.resources)
-        return whole, min(costs[: len(claim.asks)], default=0)
+        return Taken(whole, smallest=min(costs[: len(claim.asks)], default=0))
 
-    def _meet(self, shape: Shape, other: Shape) -> bool:
-        if (found := self._meeting.get(pair := (shape, other))) is None:
-            nodes = self.eligible(shape.constraints)
-            found = self._meeting[pair] = not self.eligible(other.constraints).isdisjoint(nodes)
+    def share_a_node(self, shape: Shape, other: Shape) -> bool:
+        """Return whether some node allows pods of both shapes."""
+        found = self._meeting.get((shape, other))
+        if found is None:
+            found = not self.eligible(other.constraints).isdisjoint(self.eligible(shape.constraints))
+            self._meeting[shape, other] = found
         return found
 
     def _gate(self, claim: Claim) -> Quota | None:
         """Return the tightest limit on applications, and of equal ones the highest in the tree."""
-        limits = [each for each in claim.quotas if each.applications and each not in self.overrun]
-        return min(limits, key=lambda each: (each.applications, len(each.queue))) if limits else None
+        limits = [quota for quota in claim.quotas if quota.applications and quota not in self.overrun]
+        return min(limits, key=lambda quota: (quota.applications, len(quota.queue))) if limits else None
 
-    def slots_of(self, shape: Shape) -> tuple[dict[str, int], int, int]:
-        """Return the slots by node, their sum and their maximum."""
+    def slots_of(self, shape: Shape) -> Slots:
+        """Return the room for pods of this shape beside the fixed pods."""
         if shape not in self._slots:
             counts = ((node, slots_in(self.free[node], shape.request)) for node in self.eligible(shape.constraints))
-            slots = {node: count for node, count in counts if count}
-            if shape.neighbours is not None:
-                slots = dict.fromkeys(self._without_conflict(shape, slots), 1)
-            self._slots[shape] = slots, sum(slots.values()), max(slots.values(), default=0)
+            by_node = {node: count for node, count in counts if count}
+            if shape.neighbours is not None:  # any competing pod may close the node
+                by_node = dict.fromkeys(self._without_conflict(shape, by_node), 1)
+            self._slots[shape] = Slots(by_node, total=sum(by_node.values()), most=max(by_node.values(), default=0))
         return self._slots[shape]
 
     def _without_conflict(self, shape: Shape, nodes: Iterable[str]) -> list[str]:
         """Return the nodes that stay usable until a competing pod lands on them. Wider rules leave none."""
-        own, around = shape.neighbours or ALONE, self._around
+        own, around = shape.neighbours or ALONE, self._neighbourhood
         terms = [*own.anti_affinity, *(term for term in self._competing_terms if selects(term.selector, own))]
         for key in {term.topology_key for term in terms}:
             values = [node.labels[key] for node in around.nodes.values() if key in node.labels]
@@ -379,31 +342,40 @@ class Room:
         rules = around.filter(own, shape.constraints)
         return [node for node in nodes if rules is None or rules.why_not(around.nodes[node]) is None]
 
-    def _slots_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
-        slots, _, most = self.slots_of(shape)
-        whole, smallest = 0, UNLIMITED if claim.asks else 0
+    def _slots_taken(self, shape: Shape, claim: Claim) -> Taken:
+        slots = self.slots_of(shape)
+        whole = 0
         for pod in claim.bound:
-            if pod.node in slots:
-                whole += min(_ratio(pod.resources, shape.request), slots[pod.node])
-        for i, (other, count) in enumerate((*claim.asks, *claim.held)):
-            if (cost := self._costs.get((shape, other))) is None:
-                cost = (
-                    1 if other is shape else min(_ratio(other.request, shape.request), most) * self._meet(shape, other)
-                )
-                self._costs[shape, other] = cost
+            if pod.node in slots.by_node:
+                whole += min(slots_lost_to(pod.resources, shape.request), slots.by_node[pod.node])
+        costs = []
+        for other, count in (*claim.asks, *claim.held):
+            cost = self._costs.get((shape, other))
+            if cost is None:
+                cost = self._costs[shape, other] = self._cost(shape, other)
+            costs.append(cost)
             whole += cost * count
-            if cost < smallest and i < len(claim.asks):
-                smallest = cost
-        return whole, smallest
+        return Taken(whole, smallest=min(costs[: len(claim.asks)], default=0))
+
+    def _cost(self, shape: Shape, other: Shape) -> int:
+        """Return the most slots for ``shape`` that one pod of the other shape takes."""
+        if other is shape:
+            return 1
+        if not self.share_a_node(shape, other):
+            return 0
+        return min(slots_lost_to(other.request, shape.request), self.slots_of(shape).most)
 
 
 @lru_cache(maxsize=4096)
-def _ratio(other: Resources, request: Resources) -> int:
-    return max(1, *(-(-other.amount(name) // amount) for name, amount in request.items() if amount > 0))
+def slots_lost_to(other: Resources, request: Resources) -> int:
+    """Return the most slots for ``request`` that a pod of the other size takes from a node."""
+    rounded_up = (-(-other.amount(name) // amount) for name, amount in request.items() if amount > 0)
+    return max(1, *rounded_up)
 
 
-def _amount_taken(resource: str, claim: Claim) -> tuple[int, int]:
-    return claim.size.amount(resource), min((shape.request.amount(resource) for shape, _ in claim.asks), default=0)
+def _amount_taken(resource: str, claim: Claim) -> Taken:
+    smallest = min((shape.request.amount(resource) for shape, _ in claim.asks), default=0)
+    return Taken(claim.size.amount(resource), smallest)
 
 
 def _by_quota(claims: Iterable[Claim]) -> dict[Quota, list[Claim]]:

@@ -51,7 +51,7 @@ class Headroom:
         if shape.neighbours is not None:
             return False
         own = Counter({shape.request: count})
-        nodes = self._room.slots_of(shape)[0]
+        nodes = self._room.slots_of(shape).by_node
         return any(self._leaves_room(node, self._sizes[node] - own, shape.request * count) for node in nodes)
 
     def _leaves_room(self, node: str, others: Counter[Resources], request: Resources) -> bool:

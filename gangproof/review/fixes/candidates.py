@@ -9,9 +9,11 @@ from typing import Final, NamedTuple
 
 from gangproof.analysis.editing.edits import END, address
 from gangproof.review.fixes.forecast import Prospect
+from gangproof.review.fixes.goals import Goal
+from gangproof.review.fixes.obstacles import Obstacle
 from gangproof.review.fixes.ranking import blocks_other_gangs, is_harmless
 from gangproof.review.fixes.results import Fix
-from gangproof.review.fixes.trials import Goal, Obstacle, Trials
+from gangproof.review.fixes.trials import Trials
 from gangproof.systems.remedies.node_pools import only_waits_for_nodes
 from gangproof.systems.remedies.scope import Scope
 from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting

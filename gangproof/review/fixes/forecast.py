@@ -17,7 +17,7 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.work import identity
 from gangproof.analysis.inquiry import investigate
 from gangproof.analysis.opening import starts_in
-from gangproof.analysis.outlooks import Outlooks
+from gangproof.analysis.outlooks.diagnoses import Outlooks
 from gangproof.analysis.profiles.registry import default_policy, profile_of
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis

@@ -3,18 +3,40 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Final
 
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.review.fixes.forecast import Forecast, Prospect
-from gangproof.review.fixes.trials import Goal
 from reference.cluster import Cluster
 from reference.cluster.reasons import MAY_EXIST
 from reference.errors import InputError, sample
 
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
+
+
+@dataclass(frozen=True, slots=True)
+class Goal:
+    """The checks that must hold after a fix, and a gang that must have at least ``prospect``.
+
+    The gangs that are ``to_start`` must be in no deadlock in any order of events.
+    """
+
+    questions: tuple[Question, ...] = ()
+    gang: str = ""
+    prospect: Prospect = Prospect.WAITS
+    to_start: tuple[str, ...] = ()
+    deadlocked: tuple[str, ...] = ()
+    """These must not all stay blocked. One gang that holds the only slot for ever is no deadlock, but no fix either."""
+    only_waits: bool = False
+
+    @property
+    def deciding_questions(self) -> set[Question]:
+        """The checks whose violation can show that the goal is not met."""
+        about_starting = (Question.DEADLOCK, Question.NEVER_STARTS) if self.to_start else ()
+        return {*self.questions, *about_starting}
 
 
 def problem_goals(before: Forecast, quick: bool, asked: Sequence[str]) -> Iterator[Goal]:

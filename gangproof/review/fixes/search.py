@@ -19,12 +19,14 @@ from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.analysis.verification.budget import OutOfTime, clock, interrupted_at, time_left
 from gangproof.review.fixes.candidates import MAX_CAUSES, Candidate, Candidates, Values, changes_of
 from gangproof.review.fixes.forecast import Forecast, Prospect
-from gangproof.review.fixes.goals import problem_goals, waiting_goals
+from gangproof.review.fixes.goals import Goal, problem_goals, waiting_goals
+from gangproof.review.fixes.obstacles import Obstacle, pods_left
 from gangproof.review.fixes.parts import Part
 from gangproof.review.fixes.ranking import blocks_other_gangs, is_harmless, rank
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.fixes.sizes import first_sizes, smallest
-from gangproof.review.fixes.trials import Goal, Obstacle, Trial, Trials
+from gangproof.review.fixes.trial import Trial
+from gangproof.review.fixes.trials import Trials
 from gangproof.systems.remedies.scope import Scope
 from gangproof.systems.remedies.setting import Change
 from reference.errors import InputError
@@ -67,7 +69,7 @@ def fixes_of(
     goals = list(problem_goals(before, quick, gangs))
     trials = Trials(before, max(_TRIAL_SECONDS, time_limit / 10, 4 * (clock() - began)))
     cutoff = deadline + time_limit * _GRACE
-    search, problems = _Search(trials, quick, cutoff), []
+    search, problems = _FixSearch(trials, quick, cutoff), []
     for position, goal in enumerate(goals):
         # A problem may take twice its even share, and what it leaves goes to the next ones.
         share = (
@@ -125,7 +127,7 @@ class _Attempt(NamedTuple):
     pods_left: int = 0
 
 
-class _Search:
+class _FixSearch:
     """Solves the problems of one cluster in turn. A later problem may reuse the fix of an earlier one."""
 
     def __init__(self, trials: Trials, quick: bool, cutoff: float) -> None:
@@ -135,21 +137,21 @@ class _Search:
         self._solutions: list[tuple[Trial, set[str]]] = []
         """The fixes so far, each with the gangs that it was made for."""
         self._trial_of: dict[tuple[str, ...], Trial] = {}
-        self._parts: dict[Part, _Search] = {}
+        self._parts: dict[Part, _FixSearch] = {}
         self._is_undecided = False
         """Whether the time limit has cut a trial of the current problem short."""
         self._offers_likely = False
         """Whether a likely fix is worth offering. It is not if the goal is as likely without it."""
 
-    def _meets(self, goal: Goal, trial: Trial, *, needs_proof: bool = False, pods_left: int | None = None) -> bool:
-        """The acceptance test of all remedies. At most ``pods_left`` waiting pods of its gangs may stay pending."""
+    def _meets(self, goal: Goal, trial: Trial, *, needs_proof: bool = False, most_left: int | None = None) -> bool:
+        """The acceptance test of all remedies. At most ``most_left`` waiting pods of its gangs may stay pending."""
         obstacle = self._trials.obstacle(goal, trial)
         if obstacle and self._is_likely(obstacle) and not needs_proof:
             trial.after.review_again(goal.deciding_questions)
             obstacle = self._trials.obstacle(goal, trial)
         if obstacle and (needs_proof or not self._is_likely(obstacle)):
             return False
-        return pods_left is None or self._trials.pods_left(goal, trial)[0] <= pods_left
+        return most_left is None or pods_left(goal, trial)[0] <= most_left
 
     def _is_likely(self, obstacle: Obstacle) -> bool:
         """Return whether a change that meets this obstacle may still be offered, as one that is not proved."""
@@ -276,7 +278,7 @@ class _Search:
         for candidate in candidates:
             own_goal, (values, obstacle, left) = candidate.goal, self._attempt(candidate)
             if obstacle is None or self._is_likely(obstacle):
-                is_enough = partial(self._meets, own_goal, needs_proof=obstacle is None, pods_left=left)
+                is_enough = partial(self._meets, own_goal, needs_proof=obstacle is None, most_left=left)
                 values, trial = smallest(trials, values, is_enough)
                 if not self._quick:
                     trials.resume_checks(trial)
@@ -291,7 +293,7 @@ class _Search:
                     rejected.setdefault(_in_words(changes_of(values)), trial.harm)
                 obstacle = None
                 if trials.is_small:
-                    obstacle = trials.obstacle(own_goal, trial) or trials.pods_left(own_goal, trial)[1]
+                    obstacle = trials.obstacle(own_goal, trial) or pods_left(own_goal, trial)[1]
             elif not (candidate.base or (is_held and obstacle.signature == first.signature)) and changes_of(values):
                 rejected.setdefault(_in_words(changes_of(values)), obstacle.text)
             if obstacle:
@@ -306,7 +308,7 @@ class _Search:
             return []
         if part not in self._parts:
             try:
-                self._parts[part] = _Search(
+                self._parts[part] = _FixSearch(
                     trials.on(part.cut_from(trials.before.source)), self._wanted == 1, self._cutoff
                 )
             except (InputError, NotEditable):
@@ -337,7 +339,7 @@ class _Search:
             obstacle = trials.obstacle(candidate.goal, trial)
             last = _Attempt(values, obstacle)
             if is_met:
-                left = trials.pods_left(candidate.goal, trial)[0]
+                left = pods_left(candidate.goal, trial)[0]
                 accepted.append(_Attempt(values, obstacle, left))
                 if not (obstacle or left):
                     break
@@ -351,7 +353,7 @@ class _Search:
         trials, question = self._trials, _question(goal)
 
         def verdict(each: Trial) -> Verdict | None:
-            is_enough = self._meets(goal, each, needs_proof=True, pods_left=trials.pods_left(goal, trial)[0])
+            is_enough = self._meets(goal, each, needs_proof=True, most_left=pods_left(goal, trial)[0])
             fix = trials.fix(each, question) if is_enough else None
             return fix.lasting.verdict if fix and fix.lasting else None
 

@@ -9,6 +9,7 @@ from functools import cached_property
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.quotas import Quota
 from gangproof.analysis.verification.suspects import Counting, Suspects
+from gangproof.systems.yunikorn.reservation_bounds import ReservationBounds, may_idle
 
 
 class YuniKornCounting(Counting):
@@ -19,7 +20,8 @@ class YuniKornCounting(Counting):
         while True:
             found = super().suspects(forced)
             if not reserving.issuperset(found.gangs) or not reserving:
-                reserving.update(each.name for each in self._room.behind_reservations(self._asking, found.gangs))
+                behind = self._reservations.behind_reservations(self._asking, found.gangs)
+                reserving.update(claim.name for claim in behind)
             gated = self._without_slot(found)
             if reserving | gated <= forced:
                 workloads = {self._state.gangs[name].workload for name in reserving}
@@ -42,6 +44,10 @@ class YuniKornCounting(Counting):
         return {n for n, app in now.left.items() if any(owners.get(q, set()) - {app.counts_as} for q in gates[n])}
 
     @cached_property
+    def _reservations(self) -> ReservationBounds:
+        return ReservationBounds(self._room)
+
+    @cached_property
     def _outgrowing(self) -> set[str]:
         """The gangs whose pods are larger than their placeholders, and may not find the difference."""
         settings = self._now.cluster.settings.yunikorn
@@ -62,4 +68,4 @@ class YuniKornCounting(Counting):
         gates = {q for c in claims[:1] for q in c.quotas if q.applications == 1 and not q.whose} - room.overrun
         are_apart = len({now.left[claim.name].counts_as for claim in claims}) == len(claims)
         take_turns = are_apart and any(all(gate in claim.quotas for claim in claims) for gate in gates)
-        return room.may_idle(claims) and bool(room.short_of_nodes(claims, () if take_turns else claims))
+        return may_idle(room, claims) and bool(room.short_of_nodes(claims, () if take_turns else claims))

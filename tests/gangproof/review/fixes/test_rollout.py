@@ -9,9 +9,9 @@ from gangproof.analysis.editing.edits import assign
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.analysis.verification.budget import Exhausted
 from gangproof.review.fixes.forecast import Prospect
+from gangproof.review.fixes.goals import Goal
 from gangproof.review.fixes.report import describe, write_fixes
 from gangproof.review.fixes.rollout import Rollout
-from gangproof.review.fixes.trials import Goal
 from gangproof.review.whatif.api import what_if
 from gangproof.systems.remedies.setting import Change, Risk
 from gangproof.systems.volcano.dynamics import VolcanoScheduler

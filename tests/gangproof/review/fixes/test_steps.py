@@ -9,8 +9,9 @@ from gangproof.analysis.editing.steps import Phase
 from gangproof.analysis.reductions import Immediate
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.review.fixes.forecast import Forecast, Prospect
+from gangproof.review.fixes.goals import Goal
 from gangproof.review.fixes.plan import Plan
-from gangproof.review.fixes.trials import Goal, Trials
+from gangproof.review.fixes.trials import Trials
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.namespaces import namespace_quotas
 from gangproof.systems.remedies.nodes import added_nodes
