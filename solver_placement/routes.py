@@ -20,7 +20,8 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from reference.cluster import Cluster, Placement
-from reference.cluster.features import Feature, features, reduce_to
+from reference.cluster.features import Feature, features
+from reference.cluster.fewer_features import reduce_to
 from solver_placement.answer import Phase, is_left_out, left_out
 from solver_placement.classes.launches import Offer
 from solver_placement.classes.naming import to_packing, to_placement

@@ -45,7 +45,8 @@ from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
 from reference.cluster.cards import has_shares
-from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.features import Feature
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions

@@ -14,7 +14,7 @@ from typing import Final
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Application, Queue, ReasonCode, Settings
 from reference.cluster.controller import Needs
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.cluster.status import remainder
 from reference.dynamics import Model, State
 from reference.dynamics.other_outcomes import other_cycles

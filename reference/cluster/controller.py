@@ -1,4 +1,12 @@
-"""What happens around the scheduler: a workload's controller, and the ResourceQuotas that admit its pods."""
+"""What happens around the scheduler: a workload's controller, and the ResourceQuotas that admit its pods.
+
+The readers reduce every kind of workload, from a Job to a RayJob, to one `Controller` record. The transition model then
+needs to know no kind. For example, an Indexed Job with ``backoffLimit: 2`` needs all its pods, replaces two lost ones,
+and fails at the third: ``may_need=ALL_PODS, tolerated_losses=2, on_pod_loss=ABORT``.
+
+A record's fields are of four sorts: which pods the work needs, when late pods are created, what follows the loss of a
+pod, and when the controller gives up. cluster/v1 files store them under these names.
+"""
 
 from __future__ import annotations
 
@@ -58,12 +66,17 @@ Reaction = tuple[PodLoss, str]
 
 def most_severe(reactions: Iterable[Reaction]) -> Reaction:
     """Return the reaction to several lost pods."""
-    return max(reactions, key=lambda each: (_SEVERITY.index(each[0]), each[1]), default=(PodLoss.REPLACE, ""))
+
+    def severity(reaction: Reaction) -> tuple[int, str]:
+        loss, rule = reaction
+        return _SEVERITY.index(loss), rule
+
+    return max(reactions, key=severity, default=(PodLoss.REPLACE, ""))
 
 
 def either(reactions: Sequence[Reaction], cause: str) -> Reaction:
     """Return the reaction if it is one of these, depending on ``cause``."""
-    return reactions[0] if len({each for each, _ in reactions}) == 1 else (PodLoss.UNKNOWN, cause)
+    return reactions[0] if len({loss for loss, _ in reactions}) == 1 else (PodLoss.UNKNOWN, cause)
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,7 +169,7 @@ class Controller:
     @property
     def has_stages(self) -> bool:
         """Whether some pods are created only when others have ended, so that they never run all at once."""
-        return bool(self.depends_on) and any(each.is_completion for each in self.depends_on)
+        return bool(self.depends_on) and any(dependency.is_completion for dependency in self.depends_on)
 
     @property
     def may_abort(self) -> bool:
@@ -170,9 +183,10 @@ class Controller:
 
     def pending_seconds(self, roles: Iterable[str]) -> int:
         """Return the shortest of ``pending_timeouts`` for these roles, or 0. An unknown role may have any of them."""
-        own = dict(self.pending_timeouts)
-        shortest = min(filter(None, own.values()), default=0)
-        return min(filter(None, (own.get(role, shortest) for role in roles)), default=0)
+        by_role = dict(self.pending_timeouts)
+        shortest = min((seconds for seconds in by_role.values() if seconds), default=0)
+        timeouts = [by_role.get(role, shortest) for role in roles]
+        return min((seconds for seconds in timeouts if seconds), default=0)
 
     def reaction(self, task_groups: Collection[str], losses: int, restarts: int = 0) -> Reaction:
         """Return the most severe reaction to lost pods of these task groups, and its rule."""

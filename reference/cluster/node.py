@@ -1,5 +1,9 @@
 """Nodes, and which pods may run on them: labels, taints, selectors and required node affinity.
 
+A pod's side of these rules is one `Constraints` value, which equal pods share, so that a scheduler can match it once
+for each node. For example, a pod with the nodeSelector ``pool=gpu`` and no toleration is not admitted by a node with
+that label and the taint ``nvidia.com/gpu:NoSchedule``. `Node.why_not` says so in words.
+
 The rules are those of the Kubernetes scheduler's NodeResourcesFit, TaintToleration and NodeAffinity filters
 (documentation: "Assigning Pods to Nodes", "Taints and Tolerations").
 """
@@ -222,21 +226,25 @@ class Node(_Available):
 
     def _obstacle(self, constraints: Constraints, ignores_taints: bool = False) -> _Obstacle:
         """A rule is returned as it is, because most callers need no text."""
-        if not (self.schedulable or ignores_taints or any(t.tolerates(CORDON) for t in constraints.tolerations)):
+        if not (
+            self.schedulable
+            or ignores_taints
+            or any(toleration.tolerates(CORDON) for toleration in constraints.tolerations)
+        ):
             return "node is cordoned"
         for label in constraints.node_selector:
             if self.labels.get(label[0]) != label[1]:
                 return label
         terms = constraints.affinity_terms
         # an empty term matches no node (Kubernetes: "empty or null term matches no objects")
-        if terms and not any(term and all(r.matches(self.labels) for r in term) for term in terms):
+        if terms and not any(term and all(requirement.matches(self.labels) for requirement in term) for term in terms):
             return constraints
         if ignores_taints:
             return None
         for taint in self.taints:
             if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
                 continue
-            if not any(t.tolerates(taint) for t in constraints.tolerations):
+            if not any(toleration.tolerates(taint) for toleration in constraints.tolerations):
                 return taint
         return None
 

@@ -1,4 +1,12 @@
-"""The random choices of a scheduler. A run follows a script, and running every script gives every outcome."""
+"""The random choices of a scheduler. A run follows a script, and running every script gives every outcome.
+
+A reference scheduler never draws a random number. It asks `Choices`, which answers from a script: a tuple with the
+position of the option to take at each choice. After the script's end, it takes the first option.
+
+For example, a run with the empty script meets two choices, of 2 and 3 options. Its deviations are the scripts (1,),
+(0, 1) and (0, 2). Each of those runs has deviations of its own, so `every_outcome` reaches every sequence once, without
+knowing in advance how many choices a run makes.
+"""
 
 from __future__ import annotations
 
@@ -15,8 +23,10 @@ class Choices:
     def __init__(self, script: Sequence[int] = ()) -> None:
         self.script = tuple(script)
         self._counts: list[int] = []
+        """How many options each choice so far has had."""
         self._answers: dict[Hashable, int] = {}
         self._lasting: set[int] = set()
+        """The positions of the choices that the scheduler does not draw again."""
 
     @property
     def can_persist(self) -> bool:
@@ -48,7 +58,8 @@ class Choices:
 
     def choose_once(self, options: Sequence[T], question: Hashable) -> T:
         """Like ``choose``, for an outcome that later runs of the scheduler may keep."""
-        start, option = self.made, self.choose(options, question)
+        start = self.made
+        option = self.choose(options, question)
         self._lasting.update(range(start, self.made))
         return option
 
@@ -68,5 +79,6 @@ def every_outcome(run: Callable[[Choices], T], make: Callable[[Sequence[int]], C
     scripts: deque[Iterator[tuple[int, ...]]] = deque([iter([()])])
     while scripts:
         for script in scripts.popleft():
-            yield run(choices := make(script))
+            choices = make(script)
+            yield run(choices)
             scripts.append(choices.deviations())

@@ -1,4 +1,10 @@
-"""The interface between a scheduler and the commands that run it."""
+"""The interface between a scheduler and the commands that run it.
+
+A policy is a function from a cluster to a placement, with a list of the features that it supports. No command calls
+that function directly. `Policy.run` first removes the rules that the policy does not support, and reports each as a
+caveat. For example, first fit knows no racks, so it gets the gang without its required topology, and the answer says
+that the pods may be in different domains. So a policy can be short, and still no rule is ignored in silence.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +14,8 @@ from typing import TYPE_CHECKING, Protocol, TypeAlias
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason
 from reference.cluster.distinct_nodes import has_only_distinct_nodes
-from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.features import Feature
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.framework.causes import causes_of, with_causes
 from reference.framework.findings import Check, Finding, accepting, as_caveats, parse_accepted
 
@@ -83,17 +90,26 @@ class Policy:
         """Schedule any cluster. Unsupported rules are dropped and reported as caveats."""
         reduced, dropped = reduce_with_caveats(cluster, self.supported_on(cluster, options), self.name)
         if self.keeps_composites:
-            kept = {a.name: a for a in cluster.applications if a.composites and self.keeps_composites(cluster, a)}
+            kept = {
+                app.name: app for app in cluster.applications if app.composites and self.keeps_composites(cluster, app)
+            }
             if kept:
                 reduced = replace(reduced, applications=tuple(kept.get(app.name, app) for app in reduced.applications))
-                dropped = tuple(each for each in dropped if each.gang not in kept)
+                dropped = tuple(caveat for caveat in dropped if caveat.gang not in kept)
         result = self.schedule(reduced, **(options or {}))
         findings = result.findings and accepting(result.findings, self.accepted)
         notes = as_caveats(findings) if findings else ()
         caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats, *notes)))
         placement = with_gangs_on_hold(cluster, result.placement)
         return PolicyRun(
-            self.name, reduced, placement, caveats, result.log, result.state, findings, obstacles=result.obstacles
+            policy=self.name,
+            cluster=reduced,
+            placement=placement,
+            caveats=caveats,
+            log=result.log,
+            state=result.state,
+            findings=findings,
+            obstacles=result.obstacles,
         )
 
 

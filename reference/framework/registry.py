@@ -1,4 +1,9 @@
-"""All policies by name. A policy's module is imported when the policy is first used."""
+"""Finds the policy that a user means, such as ``volcano``, ``mine.py:place``, ``exec:./scheduler`` or a function.
+
+A bundled policy is listed here with its location, and its module is imported only on first use, so that a command loads
+just the schedulers that it runs. Any other policy is wrapped in a guard, which reports a crash, a hang or an invalid
+placement as the user's error.
+"""
 
 from __future__ import annotations
 

@@ -13,7 +13,9 @@ from reference.framework.fragmentation import PodClass, gpu_resource
 from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.gpu_sharing import Fleet, GpuRule, NodeClass, take_devices, typical_pods
 from reference.schedulers.packing.heuristic import HeuristicScheduler
-from reference.schedulers.packing.room import Cell, NodeRule, Room, Rule, Shape
+from reference.schedulers.packing.node_rules import NodeRule, Rule
+from reference.schedulers.packing.node_table import Cell, Shape
+from reference.schedulers.packing.room import Room
 
 
 class GpuSharingScheduler(HeuristicScheduler):

@@ -1,4 +1,10 @@
-"""Bin-packing heuristics as policies for a snapshot. ``reference.schedulers.packing.heuristic`` implements them."""
+"""Bin-packing heuristics as policies for a snapshot. ``reference.schedulers.packing.heuristic`` implements them.
+
+A heuristic is a rule for nodes and an order of gangs. For example, ``best-fit-by-size`` takes the largest gang first,
+and gives each pod the node on which it leaves the least room. A gang that does not fit as a whole gets nothing.
+
+The same packer also runs in simulations. Here all nodes and gangs arrive at time 0, and it runs for one cycle.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +18,7 @@ from reference.framework.online import Bound, Closed
 from reference.framework.options import check_names, parse_fields
 from reference.framework.policy import Policy
 from reference.schedulers.packing.heuristic import HeuristicScheduler, Order
-from reference.schedulers.packing.room import NodeRule, Rule
+from reference.schedulers.packing.node_rules import NodeRule, Rule
 from reference.schedulers.result import ScheduleResult
 
 
@@ -27,9 +33,9 @@ def place(
     """Place the gangs of ``cluster`` in the given ``order``. Ties go to the earlier submission."""
     packer = _with_gangs(scheduler(cluster, rule, order, strict=strict), cluster)
     changes = packer.cycle(0)
-    cells = Counter((c.application, c.task_group, c.node) for c in changes if isinstance(c, Bound))
+    cells = Counter((pod.application, pod.task_group, pod.node) for pod in changes if isinstance(pod, Bound))
     admitted = {app for app, _, _ in cells}
-    closed = {c.application: c.reason for c in changes if isinstance(c, Closed)}
+    closed = {change.application: change.reason for change in changes if isinstance(change, Closed)}
     waiting = sorted(app.name for app in cluster.applications if app.name not in admitted)
     return Placement(
         tuple(Assignment(*cell, count) for cell, count in sorted(cells.items())),
@@ -46,7 +52,7 @@ def order_of_gangs(cluster: Cluster, order: Order) -> tuple[str, ...]:
 def _with_gangs(scheduler: HeuristicScheduler, cluster: Cluster) -> HeuristicScheduler:
     for node in cluster.nodes:
         scheduler.add_node(node, 0)
-    for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name)):
+    for app in sorted(cluster.applications, key=lambda gang: (gang.submitted, gang.name)):
         scheduler.submit(app, 0)
     return scheduler
 

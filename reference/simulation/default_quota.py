@@ -24,7 +24,7 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.cluster.settings.kueue import Workload
 from reference.dynamics import Cycle, Scheduler
 from reference.framework import Policy, PolicyRun

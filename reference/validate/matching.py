@@ -1,4 +1,8 @@
-"""The validator's independent matching of labels, taints and node affinity."""
+"""The validator's own matching of labels, taints and node affinity.
+
+``reference/cluster/node.py`` has the same rules, and the schedulers and the solver use those. They are written a second
+time here on purpose: a validator that shared them would accept any placement that a mistake in them allows.
+"""
 
 from __future__ import annotations
 
@@ -6,14 +10,16 @@ from collections.abc import Iterable, Mapping
 
 from reference.cluster import Constraints, Node, Operator, Requirement, TaintEffect
 
+_CORDON = "node.kubernetes.io/unschedulable"
+"""A pod that tolerates the taint with this key may run on a cordoned node."""
+
 
 def why_not(node: Node, constraints: Constraints) -> str | None:
     """Return why a pod with ``constraints`` may not run on ``node``, or None."""
-    if not node.schedulable and not _tolerated(
-        "node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCHEDULE, constraints
-    ):
+    if not node.schedulable and not _tolerated(_CORDON, "", TaintEffect.NO_SCHEDULE, constraints):
         return "the node is cordoned"
-    if reason := off_by_labels(node, constraints):
+    reason = off_by_labels(node, constraints)
+    if reason:
         return reason
     for taint in node.taints:
         forbids = taint.effect is not TaintEffect.PREFER_NO_SCHEDULE
@@ -39,7 +45,7 @@ def matches(requirement: Requirement, labels: Mapping[str, str]) -> bool:
 
 def _term(labels: Mapping[str, str], requirements: Iterable[Requirement]) -> bool:
     """A term needs all of its requirements; a term without any matches nothing."""
-    results = [matches(each, labels) for each in requirements]
+    results = [matches(requirement, labels) for requirement in requirements]
     return bool(results) and all(results)
 
 

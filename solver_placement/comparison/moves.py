@@ -12,7 +12,7 @@ from fractions import Fraction
 from typing import Final, NamedTuple
 
 from reference.cluster import Application, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.cluster.harm import Harm, harm_by_pod
 from reference.cluster.status import required_pods
 from reference.validate import validate

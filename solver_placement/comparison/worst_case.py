@@ -17,7 +17,8 @@ from typing import Final
 
 from reference.cluster import Application, Cluster, Placement
 from reference.cluster.cards import device_resources
-from reference.cluster.features import RULES, Feature, features, reduce_to
+from reference.cluster.features import RULES, Feature, features
+from reference.cluster.fewer_features import reduce_to
 from reference.cluster.node import DEVICE
 from reference.errors import InputError, series
 from reference.validate import validate

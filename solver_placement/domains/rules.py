@@ -7,7 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from reference.cluster import Application, Cluster, Operator, PodAffinityTerm, Requirement, TaskGroup
-from reference.cluster.features import Feature, reduce_to
+from reference.cluster.features import Feature
+from reference.cluster.fewer_features import reduce_to
 from reference.cluster.neighbours import Selector
 from reference.framework.neighbourhood import Neighbourhood, selects
 from solver_placement.classes.host_ports import ports_as_anti_affinity

@@ -116,7 +116,8 @@ def _cells(cluster: Cluster, layout: Layout, rules: Mapping[str, GangRules]) -> 
 class _Search:
     def __init__(self, layout: Layout, effort: Effort) -> None:
         began = time.monotonic()
-        from solver_placement.domains.kernel import anneal, scratch_for
+        from solver_placement.domains.kernel import anneal
+        from solver_placement.domains.scratch import scratch_for
         from solver_placement.methods.compiled import compiled_for
 
         self.loading = time.monotonic() - began

@@ -1,6 +1,11 @@
 """The constraints that may block one gang, each with the edit of the cluster that lifts it.
 
-With all of them lifted, the gang fits if there is a node. Lifting more never makes it fit less.
+To say why a gang does not fit, we list every rule that could be to blame, and ``minimal.py`` then finds the smallest
+sets of them that block it. For example, a gang of two 8-GPU pods may have three: its queue's maximum, the running pods
+of another queue, and the GPUs of the nodes. If it fits once the maximum is lifted, that is the explanation.
+
+The search relies on two facts. With all constraints lifted, the gang fits if there is a node. And lifting more never
+makes it fit less.
 """
 
 from __future__ import annotations
@@ -80,11 +85,14 @@ COMPANY: Owner = ("", "the gang's company")
 def owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
     """Return a function from a running pod to its owner, or to ``COMPANY``."""
     owner = _owners(cluster, app)
-    selectors = {each for group in app.task_groups for each in company(group.neighbours)}
-    wanted = functools.cache(lambda labels: any(selects_labels(each, labels) for each in selectors))
-    return lambda pod: (
-        COMPANY if pod.application == app.counts_as or (selectors and wanted(pod.neighbours.labels)) else owner(pod)
-    )
+    selectors = {selector for group in app.task_groups for selector in company(group.neighbours)}
+    wanted = functools.cache(lambda labels: any(selects_labels(selector, labels) for selector in selectors))
+
+    def owner_of(pod: RunningPod) -> Owner:
+        is_company = pod.application == app.counts_as or (selectors and wanted(pod.neighbours.labels))
+        return COMPANY if is_company else owner(pod)
+
+    return owner_of
 
 
 def _owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
@@ -106,7 +114,11 @@ def _owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]
 def constraints(cluster: Cluster, app: Application) -> list[Constraint]:
     """Return the constraints that may block ``app``, in display order."""
     if not cluster.nodes:
-        return [Constraint(Kind.NO_NODES, "", "", "the cluster has no nodes", "add nodes", None)]
+        return [
+            Constraint(
+                kind=Kind.NO_NODES, where="", what="", text="the cluster has no nodes", relax="add nodes", lift=None
+            )
+        ]
     asked = edits.asked(app)
     return [
         *_queues(cluster, app, asked),
@@ -126,21 +138,27 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
         used = cluster.queue_usage(queue.name)
         for name, limit in queue.maximum.items():
             if name in asked:
-                held = f", with {show(name, n)} in use" if (n := used.amount(name)) else ""
+                in_use = used.amount(name)
+                held = f", with {show(name, in_use)} in use" if in_use else ""
                 text = f"queue {queue.name}: max {resource_name(name, cluster.system)} {show(name, limit)}{held}"
                 relax = f"raise max {resource_name(name, cluster.system)} of queue {queue.name}"
                 yield Constraint(
-                    Kind.QUEUE_MAXIMUM, queue.name, name, text, relax, edits.without_maximum(queue.name, name)
+                    kind=Kind.QUEUE_MAXIMUM,
+                    where=queue.name,
+                    what=name,
+                    text=text,
+                    relax=relax,
+                    lift=edits.without_maximum(queue.name, name),
                 )
         if queue.max_applications is not None and app.counts_as not in cluster.running_applications(queue.name):
             left = queue.max_applications - len(cluster.running_applications(queue.name))
             yield Constraint(
-                Kind.MAX_APPLICATIONS,
-                queue.name,
-                "applications",
-                f"queue {queue.name}: maxapplications, {max(left, 0)} left",
-                f"raise maxapplications of queue {queue.name}",
-                edits.without_max_applications(queue.name),
+                kind=Kind.MAX_APPLICATIONS,
+                where=queue.name,
+                what="applications",
+                text=f"queue {queue.name}: maxapplications, {max(left, 0)} left",
+                relax=f"raise maxapplications of queue {queue.name}",
+                lift=edits.without_max_applications(queue.name),
             )
     on_path = {queue.name for queue in path}
     limited = [queue for queue in path if queue.maximum]
@@ -149,12 +167,12 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
             above = any(_inside(queue, other) and name in other.maximum for other in limited)
             if amount > 0 and name in asked and above and queue.name not in on_path:
                 yield Constraint(
-                    Kind.QUEUE_RESERVED,
-                    queue.name,
-                    name,
-                    f"queue {queue.name}: {resource_name(name, cluster.system)} {show(name, amount)} is reserved",
-                    f"let others use the reserved {resource_name(name, cluster.system)} of queue {queue.name}",
-                    edits.without_reserved(queue.name, name),
+                    kind=Kind.QUEUE_RESERVED,
+                    where=queue.name,
+                    what=name,
+                    text=f"queue {queue.name}: {resource_name(name, cluster.system)} {show(name, amount)} is reserved",
+                    relax=f"let others use the reserved {resource_name(name, cluster.system)} of queue {queue.name}",
+                    lift=edits.without_reserved(queue.name, name),
                 )
 
 
@@ -165,7 +183,7 @@ def _inside(queue: Queue, other: Queue) -> bool:
 def topologies(app: Application) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
     """Yield the owner, keys and task groups of each required topology in the gang."""
 
-    def each(
+    def required(
         where: str, near: tuple[TopologyConstraint, ...], groups: tuple[str, ...]
     ) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
         seen: set[tuple[str, ...]] = set()
@@ -174,11 +192,11 @@ def topologies(app: Application) -> Iterator[tuple[str, tuple[str, ...], tuple[s
                 seen.add(constraint.keys)
                 yield where, constraint.keys, groups
 
-    yield from each("", app.topology, tuple(group.name for group in app.task_groups))
+    yield from required("", app.topology, tuple(group.name for group in app.task_groups))
     for group in app.task_groups:
-        yield from each(group.name, group.topology, (group.name,))
+        yield from required(group.name, group.topology, (group.name,))
     for composite in app.composites:
-        yield from each(composite.name, composite.topology, groups_below(app, composite.name))
+        yield from required(composite.name, composite.topology, groups_below(app, composite.name))
 
 
 def _topology(app: Application) -> Iterator[Constraint]:
@@ -186,30 +204,30 @@ def _topology(app: Application) -> Iterator[Constraint]:
         what = ", ".join(keys)
         whose = f"{app.name}/{where}" if where else app.name
         yield Constraint(
-            Kind.TOPOLOGY,
-            whose,
-            what,
-            f"topology of {whose}: all pods in one domain of {what}",
-            f"do not require one domain of {what} for {whose}",
-            edits.without_topology(app.name, where, keys),
+            kind=Kind.TOPOLOGY,
+            where=whose,
+            what=what,
+            text=f"topology of {whose}: all pods in one domain of {what}",
+            relax=f"do not require one domain of {what} for {whose}",
+            lift=edits.without_topology(app.name, where, keys),
         )
 
 
 def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     def one(kind: Kind, where: str, whose: str, what: str, lift: edits.Edit) -> Constraint:
         text = f"{kind.value} of {whose}: {what}"
-        return Constraint(kind, where, what, text, f"drop the {text}", lift)
+        return Constraint(kind=kind, where=where, what=what, text=text, relax=f"drop the {text}", lift=lift)
 
     # A rule that several task groups share is reported as one constraint.
     lifts: dict[tuple[Kind, str], list[tuple[str, edits.Edit]]] = {}
     for group in app.task_groups:
         own, name = group.neighbours, group.name
-        ports = ", ".join(f"{each.port}/{each.protocol}" for each in own.host_ports)
-        spread = "; ".join(f"{term_text(each)}, maxSkew {each.max_skew}" for each in own.spread)
+        ports = ", ".join(f"{port.port}/{port.protocol}" for port in own.host_ports)
+        spread = "; ".join(f"{term_text(rule)}, maxSkew {rule.max_skew}" for rule in own.spread)
         for kind, what, lift in (
             *(
-                (Kind.POD_ANTI_AFFINITY, term_text(t), edits.without_anti_affinity(app.name, name, t))
-                for t in own.anti_affinity
+                (Kind.POD_ANTI_AFFINITY, term_text(term), edits.without_anti_affinity(app.name, name, term))
+                for term in own.anti_affinity
             ),
             (Kind.POD_AFFINITY, "; ".join(map(term_text, own.affinity)), edits.without_pod_affinity(app.name, name)),
             (Kind.HOST_PORT, ports, edits.without_host_ports(app.name, name)),
@@ -217,9 +235,9 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         ):
             if what:
                 lifts.setdefault((kind, what), []).append((name, lift))
-    for (kind, what), each in lifts.items():
-        whose = f"{app.name}/{','.join(dict(each))}"
-        yield one(kind, whose, whose, what, edits.all_of([lift for _, lift in each]))
+    for (kind, what), of_groups in lifts.items():
+        whose = f"{app.name}/{','.join(dict(of_groups))}"
+        yield one(kind, whose, whose, what, edits.all_of([lift for _, lift in of_groups]))
     bound = (*cluster.running, *cluster.foreign)
     for term in dict.fromkeys(term for pod in bound for term in pod.neighbours.anti_affinity):
         if any(selects_labels(term.selector, group.neighbours.labels) for group in app.task_groups):
@@ -236,12 +254,12 @@ def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
             matching = sum(node.labels.get(key) == value for node in cluster.nodes)
             if matching < len(cluster.nodes):
                 yield Constraint(
-                    Kind.NODE_SELECTOR,
-                    whose,
-                    f"{key}={value}",
-                    f"nodeSelector {key}={value} of {whose}: {_of(matching, cluster)} match",
-                    f"drop nodeSelector {key}={value} of {whose}{too}",
-                    edits.without_selector(app.name, group.name, key, value),
+                    kind=Kind.NODE_SELECTOR,
+                    where=whose,
+                    what=f"{key}={value}",
+                    text=f"nodeSelector {key}={value} of {whose}: {_of(matching, cluster)} match",
+                    relax=f"drop nodeSelector {key}={value} of {whose}{too}",
+                    lift=edits.without_selector(app.name, group.name, key, value),
                 )
         if group.constraints.affinity_terms:
             lifted = edits.only_affinity(group)
@@ -251,12 +269,12 @@ def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
                 rules = " and ".join(sorted({node.unmet_affinity(lifted) for node in excluded}))
                 verb = "drop" if rules == OWN_AFFINITY else "change"
                 yield Constraint(
-                    Kind.NODE_AFFINITY,
-                    whose,
-                    rules,
-                    f"{rules} of {whose}: {_of(matching, cluster)} match",
-                    f"{verb} the {rules} of {whose}{too}",
-                    edits.without_affinity(app.name, group.name),
+                    kind=Kind.NODE_AFFINITY,
+                    where=whose,
+                    what=rules,
+                    text=f"{rules} of {whose}: {_of(matching, cluster)} match",
+                    relax=f"{verb} the {rules} of {whose}{too}",
+                    lift=edits.without_affinity(app.name, group.name),
                 )
 
 
@@ -267,7 +285,7 @@ def _of(count: int, cluster: Cluster) -> str:
 def repels(taint: Taint, group: TaskGroup) -> bool:
     """Whether ``taint`` keeps pods of ``group`` off a node."""
     hard = taint.effect is not TaintEffect.PREFER_NO_SCHEDULE
-    return hard and not any(t.tolerates(taint) for t in group.constraints.tolerations)
+    return hard and not any(toleration.tolerates(taint) for toleration in group.constraints.tolerations)
 
 
 def _taints(cluster: Cluster, app: Application) -> Iterator[Constraint]:
@@ -277,12 +295,12 @@ def _taints(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         if kept_off:
             text = taint_text(taint)
             yield Constraint(
-                Kind.TAINT,
-                "",
-                text,
-                f"taint {text} on {_of(there[taint], cluster)}, not tolerated by {sample(kept_off)}",
-                f"tolerate taint {text} in {sample(kept_off)}, or remove it",
-                edits.without_taint(taint),
+                kind=Kind.TAINT,
+                where="",
+                what=text,
+                text=f"taint {text} on {_of(there[taint], cluster)}, not tolerated by {sample(kept_off)}",
+                relax=f"tolerate taint {text} in {sample(kept_off)}, or remove it",
+                lift=edits.without_taint(taint),
             )
 
 
@@ -290,12 +308,12 @@ def _cordon(cluster: Cluster) -> Iterator[Constraint]:
     cordoned = [node.name for node in cluster.nodes if not node.schedulable]
     if cordoned:
         yield Constraint(
-            Kind.CORDON,
-            "",
-            "unschedulable",
-            f"{_of(len(cordoned), cluster)} are cordoned: {sample(cordoned)}",
-            f"uncordon {sample(cordoned)}",
-            edits.uncordoned,
+            kind=Kind.CORDON,
+            where="",
+            what="unschedulable",
+            text=f"{_of(len(cordoned), cluster)} are cordoned: {sample(cordoned)}",
+            relax=f"uncordon {sample(cordoned)}",
+            lift=edits.uncordoned,
         )
 
 
@@ -307,6 +325,7 @@ def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         if key == COMPANY:
             continue
         queue, application = key
+        gang = gangs.get(application)
         inner = app.queue.startswith(f"{queue}.") and not application
         whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "other queues"
         whose = f"{'gang' if key in ending else 'service'} {application}" if application else whose
@@ -314,10 +333,15 @@ def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         relax = f"preempt the running pods of {whose}, or wait if they can finish"
         if key not in ending:
             relax = f"scale down {whose}"
-        elif (gang := gangs.get(application)) and gang.definition.is_gang and count + gang.succeeded < gang.minimum:
+        elif gang and gang.definition.is_gang and count + gang.succeeded < gang.minimum:
             pods, relax = pods.replace("running", "bound"), f"delete {whose}, which is below its own minimum"
         yield Constraint(
-            Kind.RUNNING_PODS, queue, application, f"{pods} of {whose}", relax, edits.without_running(owner, key)
+            kind=Kind.RUNNING_PODS,
+            where=queue,
+            what=application,
+            text=f"{pods} of {whose}",
+            relax=relax,
+            lift=edits.without_running(owner, key),
         )
 
 
@@ -329,17 +353,20 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
         rules = {group.constraints for group in app.task_groups if group.pod_resource.amount(name)}
         room = {node.name: max(free[node.name].amount(name), 0) for node in cluster.nodes}
         usable = [room[node.name] for node in cluster.nodes if any(map(node.admits, rules))]
-        least = max(group.pod_resource.amount(name) for group in app.task_groups)
+        largest = max(group.pod_resource.amount(name) for group in app.task_groups)
         text = (
             f"{resource_name(name, cluster.system)} on nodes: the gang needs {show(name, in_all)} "
-            f"(largest pod {show(name, least)}); "
+            f"(largest pod {show(name, largest)}); "
             f"{show(name, sum(usable))} free, at most {show(name, max(usable, default=0))} on one node"
         )
-        if barred := sum(room.values()) - sum(usable):
+        barred = sum(room.values()) - sum(usable)
+        if barred:
             text += f"; {show(name, barred)} more on nodes that it may not use"
         if name in device_resources(cluster.nodes) and has_shares(cluster):
             text += "; a share must fit on one device"
         relax = f"add nodes with {resource_name(name, cluster.system)}, or use larger ones"
-        if name != PODS and 0 < max(node.capacity.amount(name) for node in cluster.nodes) < least:
-            relax = f"add nodes with at least {show(name, least)} {resource_name(name, cluster.system)} each"
-        yield Constraint(Kind.NODE_CAPACITY, "", name, text, relax, edits.roomy(app, name))
+        if name != PODS and 0 < max(node.capacity.amount(name) for node in cluster.nodes) < largest:
+            relax = f"add nodes with at least {show(name, largest)} {resource_name(name, cluster.system)} each"
+        yield Constraint(
+            kind=Kind.NODE_CAPACITY, where="", what=name, text=text, relax=relax, lift=edits.roomy(app, name)
+        )

@@ -15,7 +15,8 @@ from typing import Final
 from reference.cluster import Assignment, Cluster
 from reference.errors import InputError
 from reference.framework.quotas import Quotas
-from reference.schedulers.packing.room import NodeRule, Room
+from reference.schedulers.packing.node_rules import NodeRule
+from reference.schedulers.packing.room import Room
 from reference.simulation import Job, Settings, Workload, simulate
 from reference.simulation.engine import check_workload
 from reference.simulation.schedulers.baselines import BaselineScheduler

@@ -1,4 +1,8 @@
-"""What gangproof knows about one scheduling system."""
+"""What gangproof knows about one scheduling system, as one record.
+
+The analysis never asks which system it has. It takes the classes and functions of the system's `Profile`, and every
+field has a default. For example, ``Profile(rules=MyRules)`` is enough for a new scheduler to get verdicts and outlooks.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,11 @@
-"""Compares the release that runs with the one that is modelled. Each system has a table of their differences."""
+"""Compares the release that runs with the one that is modelled. Each system has a table of their differences.
+
+We model one release of each scheduler, but a cluster may run another. A `Difference` is one known change of behaviour,
+with the releases that have it and a function that finds the gangs it can affect. Only those gangs get a caveat.
+
+For example, an older release may fail to reclaim for some gangs. On a cluster of that release, a gang that starts by
+such a reclaim in the model gets a caveat that it may stay pending. The other gangs keep their answers.
+"""
 
 from __future__ import annotations
 
@@ -61,7 +68,7 @@ class Prediction:
 
     def evicting(self, *rules: EvictionRule) -> list[Application]:
         """Return the gangs that start by evicting pods, under these rules or any."""
-        names = {each.preemptor for each in self.placement.evictions if not rules or each.rule in rules}
+        names = {eviction.preemptor for eviction in self.placement.evictions if not rules or eviction.rule in rules}
         return [app for app in self.cluster.applications if app.name in names]
 
     def pending(self) -> list[Application]:
@@ -91,12 +98,13 @@ class Difference:
     def applies_to(self, version: Version) -> bool:
         """Return whether a release has this behaviour."""
         fixes = sorted(map(version_of, self.fixed_in))
+        # A fix covers the rest of its own minor release, and the newest fix covers all later ones.
         is_fixed = any(version >= fix and (fix == fixes[-1] or version[:2] == fix[:2]) for fix in fixes)
         return version >= version_of(self.since) and not is_fixed
 
     def sentence(self, title: str, version: Version) -> str:
         """Describe it for one release, and name the nearest release without it."""
-        later = [each for each in self.fixed_in if version_of(each) > version]
+        later = [release for release in self.fixed_in if version_of(release) > version]
         remedy = f"{min(later, key=version_of)} changes that" if later else "no release changes that yet"
         return f"{title} {'.'.join(map(str, version))} {self.text}; {remedy}"
 
@@ -130,13 +138,13 @@ class Releases:
 
     def differences_of(self, version: Version) -> list[Difference]:
         """Return the differences that a release has. An unknown release has none."""
-        return [each for each in self.differences if version and each.applies_to(version)]
+        return [difference for difference in self.differences if version and difference.applies_to(version)]
 
     def outside_checked(self, version: Version) -> str:
         """Say that a release was not compared with the model. Return nothing if it was, or if it is unknown."""
         if not version or not self.checked:
             return ""
-        first, last = (version_of(each)[:2] for each in self.checked)
+        first, last = (version_of(release)[:2] for release in self.checked)
         running, known = f"{self.title} {'.'.join(map(str, version))}", " to ".join(self.checked)
         return "" if first <= version[:2] <= last else f"{running} was not compared with the model, which knows {known}"
 
@@ -145,13 +153,16 @@ class Releases:
         version = version_of(prediction.cluster.release)
         if not version or not prediction.cluster.applications:
             return
-        for each in self.differences_of(version):
-            gangs = list(each.gangs(prediction))
-            if each.effect is Effect.ADMITS:
+        for difference in self.differences_of(version):
+            gangs = list(difference.gangs(prediction))
+            if difference.effect is Effect.ADMITS:
                 gangs = [app for app in gangs if may_hold_a_pod(prediction.cluster.nodes, app)]
             for name in dict.fromkeys(app.name for app in gangs):
-                yield each.effect.caveat(f"{each.sentence(self.title, version)} ({each.source})", name)
-        if text := self.outside_checked(version):
+                yield difference.effect.caveat(
+                    f"{difference.sentence(self.title, version)} ({difference.source})", name
+                )
+        text = self.outside_checked(version)
+        if text:
             yield Caveat("release", text, effects=CaveatEffect.ASSUMES)
             # Most of the known differences are in this part of each scheduler.
             for app in prediction.evicting():

@@ -19,7 +19,7 @@ from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.suspects import Counting, ProofFactory, Suspects
 from gangproof.analysis.verification.victims import Victims
 from reference.cluster import Cluster
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 

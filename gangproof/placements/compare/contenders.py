@@ -18,7 +18,8 @@ from gangproof.placements.compare.dropped_rules import SOLVER
 from gangproof.placements.policy_grid import PolicyWithOptions, Setting, setting_text, settings_of
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster, Effect
-from reference.cluster.features import RULES, Feature, features, reduce_with_caveats
+from reference.cluster.features import RULES, Feature, features
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
 from reference.errors import series
 from reference.framework import PolicyLike, get_policy, policy_names

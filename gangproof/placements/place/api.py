@@ -22,7 +22,8 @@ from gangproof.runtime.arguments import check_choice, check_limits, fields_of, n
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster, Placement
-from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.features import Feature
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.framework.policy import with_gangs_on_hold
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, needed_by

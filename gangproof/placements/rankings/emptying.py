@@ -20,7 +20,7 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.edits import is_long_running, own_foreign_pods, without_pods
-from reference.cluster.features import at_minimum
+from reference.cluster.fewer_features import at_minimum
 from reference.cluster.settings.kueue import UNMANAGED
 from solver_placement.disruption import was_placed
 

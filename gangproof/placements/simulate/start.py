@@ -27,7 +27,8 @@ from gangproof.placements.simulate.needs_model import (
 )
 from reference.cluster import Caveat, Cluster
 from reference.cluster.cards import device_resources, with_whole_cards
-from reference.cluster.features import RULES, Feature, features, reduce_to
+from reference.cluster.features import RULES, Feature, features
+from reference.cluster.fewer_features import reduce_to
 from reference.errors import InputError, sample
 from reference.framework import Policy, get_policy
 from reference.framework.registry import is_external

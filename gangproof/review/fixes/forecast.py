@@ -27,8 +27,8 @@ from gangproof.review.fixes.parts import Part, part_of
 from gangproof.review.fixes.results import PendingPods
 from gangproof.review.fixes.rollout import Rollout
 from gangproof.systems.remedies.base import Remedies
+from gangproof.systems.remedies.deletions import leaks
 from gangproof.systems.remedies.scope import Scope, is_small
-from gangproof.systems.remedies.workloads import leaks
 from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, Gang, Model, State

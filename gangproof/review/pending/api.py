@@ -36,7 +36,7 @@ from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems.ray.demand import RayAnalysis
 from reference.cluster import Caveat, Cluster, Placement, Queue, Reason, ReasonCode, Resources
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.errors import InputError, sample
 from reference.framework import PolicyLike, get_policy
 from reference.parsing.pipes import pipes_read_once

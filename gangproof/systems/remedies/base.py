@@ -10,7 +10,7 @@ from gangproof.analysis.editing.edits import Edit
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.steps import Phase, Step
 from gangproof.analysis.verification.results import Question
-from gangproof.systems.remedies import namespaces, node_pools, nodes, pods, workloads
+from gangproof.systems.remedies import deletions, minimums, namespaces, node_pools, nodes, pods, workloads
 from gangproof.systems.remedies.scope import Scope, is_small
 from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting, one_of
 from reference.cluster import Application, Cluster, Node, ReasonCode, TaskGroup
@@ -40,23 +40,23 @@ class Remedies:
         """Yield the remedies that the problem's causes suggest. Some may be empty."""
         scope, short = self.scope, self.short_groups
         groups = [group for _, group in short]
-        yield list(workloads.leftovers(scope))
+        yield list(deletions.leftovers(scope))
         yield from self.own()
         limits = [*self.limits(), *namespaces.namespace_quotas(scope, self.has_placeholders)]
         is_unseen = scope.gangs and len(list(scope.with_cause(*_BEFORE_NODES))) == len(scope.gangs)
         more = [] if is_unseen else list(nodes.more_nodes(scope, self.groups_to_place(), self.join))
         if not (scope.is_present or is_small(scope.cluster)):
             # Trials are costly here, and a change for the gangs of one example leaves the many others exposed.
-            yield self.with_restarts(list(workloads.whole_gangs(scope)))
+            yield self.with_restarts(list(minimums.whole_gangs(scope)))
             yield [*more, *nodes.back_in_service(scope), *limits]
             return
         yield list(nodes.back_in_service(scope))
         pools = list(node_pools.opened_pools(scope, self.as_placed)) if scope.is_about_starting else []
         yield from pools
         if scope.is_about_starting:
-            for propose in (workloads.leaked_groups, workloads.references, workloads.releases, workloads.lower_minimum):
+            for propose in (deletions.leaked_groups, workloads.references, workloads.releases, minimums.lower_minimum):
                 yield list(propose(scope))
-            yield list(workloads.rollouts(scope))
+            yield list(minimums.rollouts(scope))
             for moves in (nodes.labels(scope, groups), pods.selectors(scope, short), pods.tolerations(scope, short)):
                 yield list(map(node_pools.as_workload_change, moves) if pools else moves)
             yield list(nodes.taints(scope, groups))
@@ -65,11 +65,11 @@ class Remedies:
             yield list(namespaces.namespace_rules(scope))
             short_of_pods = (scope.work(gang.name) for gang, _ in scope.with_cause(ReasonCode.SHORT_OF_PODS))
             yield [one_of(scope.resubmit(each, "", Risk.WORKLOAD)) for each in short_of_pods if each.dependents]
-            yield list(workloads.fillers(scope, self.notices_freed_nodes))
-            yield list(workloads.cleanups(scope))
-            yield list(workloads.blockers(scope))
+            yield list(deletions.fillers(scope, self.notices_freed_nodes))
+            yield list(deletions.cleanups(scope))
+            yield list(deletions.blockers(scope))
         if scope.question is not Question.QUOTA:
-            yield self.with_restarts(list(workloads.whole_gangs(scope)))
+            yield self.with_restarts(list(minimums.whole_gangs(scope)))
         if scope.question is Question.DEADLOCK and scope.is_present:
             yield from self._requeues()
         if scope.question is None:
@@ -140,7 +140,7 @@ class Remedies:
         is_placed_singly = self.has_placeholders or scope.cluster.settings.kueue is not None
         if is_placed_singly or not all(gang.is_gang for gang in scope.gangs):
             # The new pods could take the freed room back one by one, so they must come later.
-            yield [one_of(workloads.postponement(work)) for work in map(scope.work, others) if work.owners]
+            yield [one_of(deletions.postponement(work)) for work in map(scope.work, others) if work.owners]
         else:
             for names in (others, largest_first[:1]):
                 yield [self.restarts[name] for name in names if name in self.restarts]

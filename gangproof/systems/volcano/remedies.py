@@ -14,6 +14,7 @@ from gangproof.analysis.editing.steps import Phase, create, kubectl, target
 from gangproof.analysis.editing.work import Work, mappings, outsiders
 from gangproof.analysis.verification.results import Question
 from gangproof.systems.remedies.base import Remedies
+from gangproof.systems.remedies.minimums import minimum_fields
 from gangproof.systems.remedies.pods import intended
 from gangproof.systems.remedies.setting import (
     MORE_EVICTIONS,
@@ -28,7 +29,7 @@ from gangproof.systems.remedies.setting import (
     quantity,
     switch,
 )
-from gangproof.systems.remedies.workloads import SPARK_FLAG, creation, minimum_fields, missing_names, renamed
+from gangproof.systems.remedies.workloads import SPARK_FLAG, creation, missing_names, renamed
 from gangproof.systems.volcano import admission
 from gangproof.systems.volcano.configuration import Configuration, completed, reload
 from reference.cluster import Node, ReasonCode, total

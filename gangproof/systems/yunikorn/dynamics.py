@@ -22,7 +22,7 @@ from reference.cluster import (
     ReasonCode,
     RunningPod,
 )
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, YuniKornSettings
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State, Step, Timer
 from reference.dynamics.pods import refreshed

@@ -26,7 +26,8 @@ from reference.cluster import (
     ReasonCode,
     RunningPod,
 )
-from reference.cluster.features import Feature, gang_features, reduce_to
+from reference.cluster.features import Feature, gang_features
+from reference.cluster.fewer_features import reduce_to
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.status import is_whole
 from reference.errors import InputError

@@ -31,7 +31,9 @@ from reference.cluster.resources import dominant_share
 from reference.framework.online import Bound, BoundTogether, Change, Closed, Ending, Released
 from reference.framework.quotas import Quotas
 from reference.framework.serial_numbers import serial_numbers
-from reference.schedulers.packing.room import Cell, Room, Rule, Shape, why_no_room
+from reference.schedulers.packing.node_rules import Rule
+from reference.schedulers.packing.node_table import Cell, Shape
+from reference.schedulers.packing.room import Room, why_no_room
 
 Rank = tuple[Fraction | int, ...]
 

@@ -21,7 +21,7 @@ from reference.framework.policy import Policy
 from reference.manifests.quantity import is_gpu
 from reference.schedulers.heuristics import place
 from reference.schedulers.packing.heuristic import HeuristicScheduler
-from reference.schedulers.packing.room import ScoreRule
+from reference.schedulers.packing.node_rules import ScoreRule
 
 Amount = int | Fraction
 _THOUSAND: Final = 1000

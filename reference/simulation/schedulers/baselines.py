@@ -22,7 +22,9 @@ from reference.framework.options import check_names, parse_fields
 from reference.framework.quotas import Quotas
 from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.packing.heuristic import Gang, HeuristicScheduler, Line, Rank
-from reference.schedulers.packing.room import Cell, NodeRule, Room, Shape
+from reference.schedulers.packing.node_rules import NodeRule
+from reference.schedulers.packing.node_table import Cell, Shape
+from reference.schedulers.packing.room import Room
 
 
 class Priority(enum.Enum):

@@ -19,7 +19,8 @@ from reference.framework.online import Change, Released
 from reference.framework.options import check_names, parse_fields
 from reference.framework.quotas import Quotas
 from reference.schedulers.packing.heuristic import Gang, Line, Rank
-from reference.schedulers.packing.room import Cell, Room, Shape
+from reference.schedulers.packing.node_table import Cell, Shape
+from reference.schedulers.packing.room import Room
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.schedulers.baselines import BaselineScheduler
 

@@ -10,7 +10,7 @@ import pytest
 import gangproof
 from gangproof.analysis.profiles.registry import default_policy, scheduler_of
 from reference.cluster import Application, Cluster, GangStyle, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
-from reference.cluster.features import reduce_to
+from reference.cluster.fewer_features import reduce_to
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.framework import get_policy

@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from gangproof.cli import run
 from gangproof.review.lint.rules import SOURCES, Rule, _Linter
 from reference.cluster import Cluster
-from reference.cluster.features import reduce_to
+from reference.cluster.fewer_features import reduce_to
 from reference.schedulers import schedule
 from tests.helpers.gangproof.command_line import EXAMPLE, answer
 from tests.helpers.reference.all_policies import SUPPORTED_FEATURES

@@ -11,7 +11,7 @@ from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
 from reference.cluster import Cluster
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.fewer_features import reduce_with_caveats
 from reference.dynamics import Action, Event, Model
 
 

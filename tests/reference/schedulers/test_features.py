@@ -30,7 +30,8 @@ from reference.cluster import (
     Topology,
     TopologyConstraint,
 )
-from reference.cluster.features import RULES, Feature, features, reduce_to
+from reference.cluster.features import RULES, Feature, features
+from reference.cluster.fewer_features import reduce_to
 from reference.schedulers import POLICIES, schedule
 from reference.validate import validate
 from tests.helpers.paths import ROOT

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import example, given, settings
 
 from reference.cluster import Cluster, Queue, QueueTree
-from reference.cluster.features import reduce_to
+from reference.cluster.fewer_features import reduce_to
 from reference.schedulers import POLICIES, schedule
 from reference.schedulers.kueue import policy as kueue
 from tests.helpers.reference.all_policies import SUPPORTED_FEATURES

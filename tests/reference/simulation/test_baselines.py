@@ -7,7 +7,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, TopologyConstraint
-from reference.schedulers.packing.room import NodeRule, Room
+from reference.schedulers.packing.node_rules import NodeRule
+from reference.schedulers.packing.room import Room
 from reference.simulation import Job, Settings, Workload, make, simulate
 from tests.helpers.samples import example_count
 

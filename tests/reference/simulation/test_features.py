@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from reference.cluster import Application, Cluster, Limit, Node, TaskGroup, TopologyConstraint, User
-from reference.cluster.features import Feature, reduce_to
+from reference.cluster.features import Feature
+from reference.cluster.fewer_features import reduce_to
 from reference.errors import InputError
 from reference.framework import get_policy
 from reference.simulation import Job, Run, Settings, Workload

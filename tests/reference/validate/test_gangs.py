@@ -21,7 +21,8 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster import TaskGroup as Group
-from reference.cluster.features import RULES, Feature, features, reduce_to, refuse
+from reference.cluster.features import RULES, Feature, features, refuse
+from reference.cluster.fewer_features import reduce_to
 from reference.errors import InputError
 from reference.schedulers import schedule
 from reference.validate import Rule, validate

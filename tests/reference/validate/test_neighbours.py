@@ -24,7 +24,8 @@ from reference.cluster import (
     SpreadConstraint,
     TaskGroup,
 )
-from reference.cluster.features import Feature, features, reduce_to, refuse
+from reference.cluster.features import Feature, features, refuse
+from reference.cluster.fewer_features import reduce_to
 from reference.schedulers import schedule
 from reference.validate import Rule, validate
 

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from reference.cluster.features import reduce_to
+from reference.cluster.fewer_features import reduce_to
 from solver_placement import explain
 from solver_placement.comparison.compare import compare
 from solver_placement.explain.constraints import constraints

@@ -9,7 +9,7 @@ import pytest
 from bench.peers.yunikorn.agreement import checksum, differences, load_objects, outcome
 from bench.peers.yunikorn.clusters import Json, generate
 from reference.cluster import Reason, ReasonCode
-from reference.cluster.features import reduce_to
+from reference.cluster.fewer_features import reduce_to
 from reference.schedulers import schedule
 from reference.validate import validate
 from tests.helpers.paths import ROOT
