@@ -20,7 +20,7 @@ from hypothesis.internal.conjecture import providers
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import PROFILE
 
-pytest_plugins = ["tests.helpers.suites"]
+pytest_plugins = ["tests.helpers.stray_files", "tests.helpers.suites"]
 
 
 # How long an example takes depends on the machine's load, not on the code: no deadline, no check for slow generation.
