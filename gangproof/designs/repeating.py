@@ -58,6 +58,11 @@ def command_for_draws(instance: Instance, only: Sequence[str], draws: int) -> st
     return _call("check", instance, instance.values, {"draws": draws, **selection})
 
 
+def command_for_ranges(instance: Instance, only: Sequence[str], ranges: Mapping[str, str]) -> str:
+    """Return the `check` of the properties ``only`` in these ``ranges``, which are texts such as ``1..3``."""
+    return _call("check", instance, {**instance.values, **ranges}, {"only": ",".join(only)})
+
+
 def check_command(instance: Instance, verdict: Verdict, shown: str | None = None) -> str:
     """Return the plain `check` of ``instance`` that gives ``verdict``, with the trace of the property ``shown``."""
     options: dict[str, object] = {"only": ",".join(dict.fromkeys(verdict.selected))} if verdict.selected else {}

@@ -4,6 +4,7 @@
 - `unrolling` and `bounded` search for shortest counterexamples, which are replayed in the interpreter.
 - `induction`, `strengthen` and `horn` are k-induction, lemma learning and Spacer.
 - `certificate` writes a proof for another solver to check, and `any_size` proves properties for all sizes.
+- `any_value` proves those of a scheduling cycle for all values, at fixed sizes.
 
 Budgets inside a proof count work instead of seconds, so that the result does not depend on load.
 """

@@ -16,7 +16,7 @@ import z3
 from model.language import Const
 from model.language.terms.types import Domain
 from model.lowering.lower import Instance, Program
-from model.parameters.smt.arithmetic import Formula, Integers, Words, words_for
+from model.parameters.smt.arithmetic import LOGIC, Formula, Integers, Words, words_for
 from model.results.node import Node
 
 State = Sequence[Formula]
@@ -42,6 +42,10 @@ class Encoding:
         domains = [program.machine.values(c.variable.domain) for c in self.cells]
         self.words: Final = words_for(program.graph.nodes, domains) if words is None else words
         self._write: Final = _writers(self.words)
+
+    def solver(self) -> z3.Solver:
+        """A new solver for these formulas."""
+        return self.words.solver(LOGIC if isinstance(self.words, Words) else None)
 
     # ---- states
 

@@ -7,7 +7,7 @@ from typing import Final
 
 import z3
 
-from model.parameters.smt.arithmetic import LOGIC, Formula, Words
+from model.parameters.smt.arithmetic import Formula
 from model.prove.claims import Claim, violated_by, violated_in
 from model.prove.encoding import Encoding, State, View
 from model.prove.orderings import Orderings
@@ -18,7 +18,7 @@ class Unrolling:
 
     def __init__(self, encoding: Encoding) -> None:
         self.encoding: Final = encoding
-        self.solver: Final = encoding.words.solver(LOGIC if isinstance(encoding.words, Words) else None)
+        self.solver: Final = encoding.solver()
         self._states: Final[list[State]] = []
         self._views: Final[list[View]] = []
         self._chosen: Final[list[Formula]] = []

@@ -2,19 +2,49 @@
 
 from __future__ import annotations
 
-from model.results.proof import AnySize, OpenValue
-from model.results.wording import listed
+from model.results.proof import AnySize, FixedSizes, OpenValue
+from model.results.wording import format_values, listed
 
 
 def covered_text(found: AnySize) -> str:
     """Return the sizes and values that a proof covers, such as "for any number of App (apps), for every quota >= 1"."""
-    values = listed([_value_text(value) for value in found.values])
-    parts = [sizes_text(found), values and f"for {values}"]
-    if found.conditions:
-        parts.append(f"provided that {listed(found.conditions)}")
+    if found.at_sizes:
+        parts = [_accepted_values_text(found), at_sizes_text(found)]
+    else:
+        values = listed([_value_text(value) for value in found.values])
+        parts = [sizes_text(found), values and f"for {values}"]
+        if found.conditions:
+            parts.append(f"provided that {listed(found.conditions)}")
     if found.derived:
         parts.append(f"where {listed([_derived_text(name, formula) for name, formula in found.derived.items()])}")
     return ", ".join(filter(None, parts))
+
+
+def _accepted_values_text(found: AnySize) -> str:
+    """Such as "for every cpu and quota >= 0 that the spec accepts"."""
+    by_bounds: dict[str, list[str]] = {}
+    for value in found.values:
+        by_bounds.setdefault(_bounds_text(value), []).append(value.name)
+    groups = [f"every {listed(names)} {bounds}" for bounds, names in by_bounds.items()]
+    return f"for {listed(groups)} that the spec accepts"
+
+
+def at_sizes_text(found: AnySize) -> str:
+    """Such as "only with 2 Job and 2 Queue (any queue), or with 3 Job and 3 Queue (queue=0,1,2)"."""
+    layouts = ", or with ".join(filter(None, map(layout_text, found.at_sizes)))
+    return layouts and f"only with {layouts}"
+
+
+def layout_text(layout: FixedSizes) -> str:
+    """Such as "2 Job and 2 Queue (queue=0,1)"."""
+    elements = listed([f"{count} {sort}" for sort, count in layout.sorts.items()])
+    any_maps = f"any {listed(layout.open)}" if layout.open else ""
+    parameters = ", ".join(filter(None, [format_values(layout.fixed), any_maps]))
+    return f"{elements} ({parameters})" if elements and parameters else elements or parameters
+
+
+def _bounds_text(value: OpenValue) -> str:
+    return f">= {value.least}" if value.most is None else f"from {value.least} to {value.most}"
 
 
 def _derived_text(name: str, formula: str | None) -> str:
@@ -34,7 +64,7 @@ def own_values_advice(found: AnySize) -> str | None:
 
 
 def _value_text(value: OpenValue) -> str:
-    bounds = f">= {value.least}" if value.most is None else f"from {value.least} to {value.most}"
+    bounds = _bounds_text(value)
     if value.each is not None:
         return f"any {value.name} {bounds} for each {value.each}"
     if value.is_unused:

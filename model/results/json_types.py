@@ -396,6 +396,14 @@ class OpenValueJson(TypedDict):
     each: str | None
 
 
+class FixedSizesJson(TypedDict):
+    """The size of each sort, the numeric parameters that are fixed there, and further ones that are open."""
+
+    sorts: dict[str, int]
+    fixed: dict[str, int | list[int]]
+    open: list[str]
+
+
 class AnySizeJson(TypedDict):
     """The basis of a proof for any size.
 
@@ -403,6 +411,7 @@ class AnySizeJson(TypedDict):
     that are absent at the sizes in fewer. counters sums are tracked, with changes proved updates. explored counts the
     states searched at small sizes. values has the parameters that --any leaves open, and conditions what the spec
     requires of them. derived has each parameter whose default follows them, with its formula if that is known.
+    If at_sizes is not empty, the values are covered only at those sizes, and conditions is about the given ones.
     """
 
     sorts: dict[str, list[str]]
@@ -414,6 +423,7 @@ class AnySizeJson(TypedDict):
     values: list[OpenValueJson]
     conditions: list[str]
     derived: dict[str, str | None]
+    at_sizes: NotRequired[list[FixedSizesJson]]
 
 
 class CertificateStatusJson(TypedDict):

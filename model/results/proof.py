@@ -11,7 +11,15 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from model.language.terms.properties import NO_FAULT
 from model.results.doubts import earned
-from model.results.json_types import AnySizeJson, CertificateStatusJson, ClaimJson, OpenValueJson, ProofJson, SearchJson
+from model.results.json_types import (
+    AnySizeJson,
+    CertificateStatusJson,
+    ClaimJson,
+    FixedSizesJson,
+    OpenValueJson,
+    ProofJson,
+    SearchJson,
+)
 from model.results.node import Node
 from model.results.trace import NamedState
 from model.results.verdict import (
@@ -58,6 +66,7 @@ class Method(enum.Enum):
     BOUNDED = "bounded model checking"
     EXPLORED = "exploration"
     ANY_SIZE = "induction for any size"
+    ANY_VALUE = "induction for every value"
 
 
 @dataclass(frozen=True, slots=True)
@@ -249,6 +258,20 @@ class OpenValue:
 
 
 @dataclass(frozen=True, slots=True)
+class FixedSizes:
+    """The numbers of elements at which a proof for every value holds, and the numeric parameters that are ``fixed``
+    there. ``open`` names those that are open here, but not at all sizes of the proof."""
+
+    sorts: Mapping[str, int]
+    fixed: Mapping[str, int | tuple[int, ...]]
+    open: tuple[str, ...]
+
+    def to_json(self) -> FixedSizesJson:
+        fixed = {name: list(value) if isinstance(value, tuple) else value for name, value in self.fixed.items()}
+        return {"sorts": dict(self.sorts), "fixed": fixed, "open": list(self.open)}
+
+
+@dataclass(frozen=True, slots=True)
 class AnySize:
     """The basis of a proof for any size.
 
@@ -273,12 +296,16 @@ class AnySize:
     """What holds of the combinations that the spec accepts, such as "size <= quota"."""
     derived: Mapping[str, str | None] = field(default_factory=dict, kw_only=True)
     """The parameters whose defaults the spec computes from open ones, each with its formula if that is known."""
+    at_sizes: tuple[FixedSizes, ...] = field(default=(), kw_only=True)
+    """For a spec with a scheduling cycle, the only sizes at which the ``values`` are covered."""
 
     @property
     def open_parameters(self) -> set[str]:
-        """The names of the sizes and values that the proof leaves open, and of those that follow them."""
+        """The names of the sizes and values that the proof leaves open, of those that follow them, and of those for
+        which ``at_sizes`` says what is covered."""
         sizes = (name for names in self.sorts.values() for name in names)
-        return {*sizes, *(value.name for value in self.values), *self.derived}
+        by_layout = (name for layout in self.at_sizes for name in (*layout.fixed, *layout.open))
+        return {*sizes, *(value.name for value in self.values), *self.derived, *by_layout}
 
     def to_json(self) -> AnySizeJson:
         return {
@@ -291,6 +318,7 @@ class AnySize:
             "values": [value.to_json() for value in self.values],
             "conditions": list(self.conditions),
             "derived": dict(self.derived),
+            "at_sizes": [layout.to_json() for layout in self.at_sizes],
         }
 
 

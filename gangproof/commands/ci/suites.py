@@ -350,7 +350,7 @@ def of_certificate(
     """Return one case, and the assumptions of the certificate."""
     about, message = "The certificate is a valid proof for the spec.", f"{answer}: {problem}" if problem else answer
     assumed = () if certified is None else (_scope(certified.spec, certified.parameters), *_no_faults(certified.claims))
-    if certified is not None and certified.is_for_any_size:
+    if certified is not None and (certified.is_for_any_size or certified.is_for_any_value):
         from gangproof.designs.prove.certificate import extent_text, unclaimed_text
 
         assumed = (f"The proof covers {extent_text(certified, extent)}.", *unclaimed_text(certified)) if extent else ()

@@ -30,7 +30,7 @@ from gangproof.designs.prove.proof_text import (
     unbounded_text,
 )
 from gangproof.output.document import Block, Code, Details, Headline, Lines, Section
-from model.results.headline import finding_text as check_finding_text
+from model.results.covered import in_sets
 from model.results.main_properties import MAX_LISTED, provable
 from model.results.proof import Search
 from model.results.verdict import Outcome, changed
@@ -93,13 +93,21 @@ def _properties(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[B
 
 
 def _failure(result: Proved, *, in_python: bool) -> Iterator[Block]:
-    """Yield where the proof fails. If none was tried, yield what the search found, and how to search further."""
-    if result.refusal is None:
-        yield from blocked_blocks(result, in_python=in_python)
-    elif result.outcome is Outcome.UNKNOWN:
-        search = result.refusal.search
-        found = f"`check` with draws was run instead, and says {search.outcome.name}: {check_finding_text(search)}."
-        yield Lines([found, Section("To search further:", [Code(result.refusal.command)])])
+    """Yield where the proof fails. For a proof at fixed sizes, add what the draws have found, and how to go on."""
+    yield from blocked_blocks(result, in_python=in_python)
+    beyond = result.beyond
+    if beyond is None or result.outcome is Outcome.VIOLATED:
+        return
+    lines: list[Block] = []
+    if beyond.search is not None and beyond.search.outcome is not Outcome.VIOLATED:
+        draws = beyond.search.draws
+        sampled = f"{in_sets(draws.sampled)}{draws.how_far}" if draws and draws.sampled else "the given set"
+        lines.append(f"Beyond any proof, a search of {sampled} found no violation.")
+    if beyond.liveness:
+        lines.append(Section(f"To check {listed(beyond.liveness)}:", [Code(beyond.liveness_command)]))
+    else:
+        lines.append(Section("To search other sizes further:", [Code(beyond.command)]))
+    yield Lines(lines)
 
 
 def _evidence(result: Proved) -> Iterator[Block]:
@@ -111,8 +119,6 @@ def _evidence(result: Proved) -> Iterator[Block]:
 def finding_text(result: Proved) -> str:
     """Return what follows the outcome in the headline, without a full stop."""
     claim = one_size_text(result) if result.family is None else claim_text(result.family, result.refinement, result)
-    if result.refusal and result.outcome is Outcome.UNKNOWN:
-        claim = f"nothing can be proved for any size, because {result.refusal.why}"
     if result.assumption:
         claim += f" (assuming {result.assumption})"
     caution = caution_text(result)
@@ -121,8 +127,6 @@ def finding_text(result: Proved) -> str:
 
 def reasons(result: Proved) -> Iterator[str]:
     """Yield why properties are unknown or vacuous, and the reservations about a main one that holds."""
-    if result.refusal and result.outcome is Outcome.UNKNOWN:
-        return  # the headline has the reason
     main = {verdict.name for verdict in result.main_verdicts}
     names: dict[tuple[Outcome, str], list[str]] = {}
     for verdict in result.properties:
@@ -140,7 +144,7 @@ def remarks(result: Proved, *, in_python: bool = False, verbose: bool = False) -
         yield "`check` shows which guard blocks an action. If it need not fire, say so with m.excuse."
     if result.left_out:
         yield f"Left out (use `{'check' if in_python else 'gangproof check'}`): {_left_out_text(result)}."
-        if result.family and not result.refusal and set(provable(result.family.machine)) & set(result.left_out):
+        if result.family and not result.beyond and set(provable(result.family.machine)) & set(result.left_out):
             option = "the option only" if in_python else "--only"
             yield f"To prove one of those, name it with {option}" + (
                 ", or in m.main." if result.family.machine.main_marks else "."

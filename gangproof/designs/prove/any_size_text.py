@@ -11,6 +11,7 @@ from gangproof.output.document import Block, Code, Lines, Section
 from gangproof.output.text import counted
 from model.results.extent import covered_text, own_values_advice
 from model.results.headline import what_happens
+from model.results.main_properties import why_unprovable
 from model.results.proof import AnySize, Proof
 from model.results.verdict import Outcome
 from model.results.wording import assignment, format_values, listed
@@ -38,6 +39,11 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
     if proof.outcome is not Outcome.HOLDS or found is None:
         unproved = sum(verdict.outcome is not Outcome.HOLDS for verdict in proof.properties)
         extent = "any size and value" if family.any_values else "any size"
+        if family.any_values and why_unprovable(family.machine):
+            names = [verdict.name for verdict in proof.properties if verdict.outcome is not Outcome.HOLDS]
+            if len(names) <= _MAX_NAMED:
+                return f"{listed(names)} could not be proved for every value"
+            extent = "every value"
         return f"{unproved} of {len(proof.claimed)} properties could not be proved for {extent}"
     what = counted(len(proof.claimed), "property", "properties")
     if family.any_values:
@@ -76,7 +82,7 @@ def basis_text(family: SpecFamily, proof: Proof, *, in_python: bool, verbose: bo
         yield from _on_values(found, proof) if family.any_values else _on_fixed(found, proof, in_python)
         if subject_of(family.machine).startswith("your") and not family.machine.bundled:
             yield from filter(None, [own_values_advice(found)])
-    yield from _why_fixed(proof, is_brief=bool(family.design) and not verbose)
+    yield from _why_fixed(proof, is_brief=bool(family.design) and not verbose and not why_unprovable(family.machine))
     if family.design:
         yield f"This is about {family.design}. {pointer_to_code(family.machine)}".strip()
 
@@ -87,8 +93,12 @@ def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[str]:
         names = listed(list(proof.why_fixed))
         yield f"Fixed, because the design needs their values to build its machine: {names}; --verbose says where."
         return
+    sorts = proof.any_size.sorts if proof.any_size else {}
+    if fixed_sorts := [name for name in proof.why_fixed if name in sorts]:
+        yield f"Other numbers of {listed(fixed_sorts)} are not proved, because {proof.why_fixed[fixed_sorts[0]]}."
     for name, why in proof.why_fixed.items():
-        yield f"Fixed: {why}." if why.startswith(f"{name} ") else f"Fixed: {name}, because {why}."
+        if name not in fixed_sorts:
+            yield f"Fixed: {why}." if why.startswith(f"{name} ") else f"Fixed: {name}, because {why}."
 
 
 def stage_blocks(proof: Proof) -> Iterator[Block]:
@@ -126,7 +136,7 @@ def slice_blocks(family: SpecFamily, report: SliceReport | None) -> Iterator[Blo
 def effort_text(family: SpecFamily, proof: Proof) -> str:
     """Return the sizes that were compared, the sums that were tracked, and the states that were sampled."""
     found = proof.any_size
-    if found is None:
+    if found is None or found.at_sizes:
         return ""
     tried = "sizes and values" if family.any_values else "sizes"
     fewer = f" (at {', '.join(found.fewer)} with fewer actions)" if found.fewer else ""
@@ -141,6 +151,8 @@ def effort_text(family: SpecFamily, proof: Proof) -> str:
 def _on_values(found: AnySize, proof: Proof) -> Iterator[str]:
     if proof.outcome is not Outcome.HOLDS and any(verdict.outcome is Outcome.HOLDS for verdict in proof.properties):
         yield f"The properties that hold do so {_extent(found, proof)}."
+    if found.at_sizes and found.conditions:
+        yield f"At the given sizes, the spec accepts only values with {listed(found.conditions)}."
     for value in found.values:
         if value.why_shared:
             yield f"The proof does not cover a tuple for {value.name}: {value.why_shared}."

@@ -47,7 +47,7 @@ from specs._support.slices.check import SliceReport
 from specs._support.subjects import subject_of
 
 if TYPE_CHECKING:
-    from gangproof.designs.prove.unprovable import Refusal
+    from gangproof.designs.prove.cycles import BeyondProof
 
 _METHODS = {"induction": Method.INDUCTION, "spacer": Method.SPACER}
 
@@ -72,8 +72,8 @@ class Proved(Answer, Proof):
     """What the spec models, in words, such as "the design document"."""
     for_any_values: str = field(default="", repr=False, compare=False)
     """For a proof at one size, the command for every size and value, if there is one."""
-    refusal: Refusal | None = field(default=None, repr=False, compare=False)
-    """Why no proof for any size was tried, and what was searched instead."""
+    beyond: BeyondProof | None = field(default=None, repr=False, compare=False)
+    """For a spec with a scheduling cycle, whose proof has fixed sizes, the search at other sizes."""
     assumption: str = field(default="", repr=False)
     """The text of the option ``assume``."""
 
@@ -152,10 +152,11 @@ def prove(
         if certificate is not None:
             rechecking.check_not_sliced(family)
             rechecking.check_has_text(instance)
+        search = _Search(samples, effort, deadline, progress, are_values_named=any_values is not True)
         if any_values is True and not properties:
-            proved = _theorem(instance, family, samples, effort, deadline, progress)
+            proved = _theorem(instance, family, search)
         else:
-            proved = _any_size(instance, family, properties, samples, effort, deadline, progress)
+            proved = _any_size(instance, family, properties, search)
         proved = with_selection(family.machine, proved, properties)
         return proved if certificate is None else _certified(proved, family, Path(certificate), deadline, progress)
     if effort != 1:
@@ -189,45 +190,52 @@ def prove(
     return _with_certificate(proved, Path(certificate), lambda: make_certificate(built, proof, left))
 
 
-def _theorem(
-    instance: Instance,
-    family: SpecFamily,
-    samples: int | None,
-    effort: int,
-    deadline: Deadline,
-    progress: Callable[[str], None] | None,
-) -> Proved:
+@dataclass(frozen=True, slots=True)
+class _Search:
+    """The options of a proof for any size or value."""
+
+    samples: int | None
+    effort: int
+    deadline: Deadline
+    progress: Callable[[str], None] | None
+    are_values_named: bool
+    """False for a bare ``--any``, which lets a parameter stay fixed if it cannot be open."""
+
+
+def _theorem(instance: Instance, family: SpecFamily, search: _Search) -> Proved:
     """Prove the main properties."""
     if not (names := theorem_of(family.machine)):
         raise UsageError(f"{family.machine.name} leaves all of its main properties to check; name others with `only`")
-    proved = _any_size(instance, family, names, samples, effort, deadline, progress)
+    proved = _any_size(instance, family, names, search)
     answered = {verdict.name for verdict in proved.properties}
     declared = [*(claim.name for claim in family.machine.properties if not claim.is_generated), DEADLOCK_FREE]
     return replace(proved, left_out=tuple(name for name in declared if name not in answered))
 
 
-def _any_size(
-    instance: Instance,
-    family: SpecFamily,
-    properties: Sequence[str],
-    samples: int | None,
-    effort: int,
-    deadline: Deadline,
-    progress: Callable[[str], None] | None,
-) -> Proved:
+def _any_size(instance: Instance, family: SpecFamily, properties: Sequence[str], search: _Search) -> Proved:
     check_properties(family.machine.with_auxiliary(), properties)
-    report, refusal = None, None
-    if why := why_unprovable(family.machine):
-        from gangproof.designs.prove.unprovable import search_instead
+    report, beyond = None, None
+    if why_unprovable(family.machine):
+        from gangproof.designs.prove.cycles import numeric_parameters, prove_at_fixed_sizes
 
-        proof, refusal = search_instead(family, properties, why, deadline, progress or tell_nobody)
+        proof, beyond = prove_at_fixed_sizes(
+            family,
+            properties,
+            are_values_named=search.are_values_named,
+            effort=search.effort,
+            deadline=search.deadline,
+            tell=search.progress or tell_nobody,
+        )
+        values = numeric_parameters(family)
+        named = tuple(name for name in family.any_values if name in values)
+        family = replace(family, parameters={**family.parameters, **values}, any_values=named)
     else:
-        proof, report = _by_induction(instance, family, properties, samples, effort, deadline, progress)
+        proof, report = _by_induction(instance, family, properties, search)
+        if family.any_values or family.why_fixed:
+            fixed_sizes = proof.any_size.fixed_sizes if proof.any_size else {}
+            proof = replace(proof, why_fixed={**fixed_sizes, **family.why_fixed})
     proof = with_commands(proof, family.instance or instance, family)
     proof = with_warning_of_faults(proof, family.machine)
-    if family.any_values or family.why_fixed:
-        fixed_sizes = proof.any_size.fixed_sizes if proof.any_size else {}
-        proof = replace(proof, why_fixed={**fixed_sizes, **family.why_fixed})
     return Proved(
         **fields_of(proof),
         family=family,
@@ -235,24 +243,19 @@ def _any_size(
         refinement=report,
         changes=family.machine.changes_in_force,
         about=subject_of(family.machine),
-        refusal=refusal,
+        beyond=beyond,
         assumption=instance.assumption,
     )
 
 
 def _by_induction(
-    instance: Instance,
-    family: SpecFamily,
-    properties: Collection[str],
-    samples: int | None,
-    effort: int,
-    deadline: Deadline,
-    progress: Callable[[str], None] | None,
+    instance: Instance, family: SpecFamily, properties: Collection[str], search: _Search
 ) -> tuple[Proof, SliceReport | None]:
     """Return the proof, and for a slice the check that the spec refines it."""
     from model.prove.any_size import SAMPLES as SAMPLES_PER_SIZE
     from model.prove.any_size import prove_any_size
 
+    deadline, progress = search.deadline, search.progress
     report, unchecked = None, None
     try:
         report = family.compare(progress and (lambda now: progress(f"refinement: {now.states:,} states")), deadline)
@@ -262,8 +265,8 @@ def _by_induction(
         family.build,
         family.parameters,
         properties=family.machine.with_parts(properties),
-        samples=samples or SAMPLES_PER_SIZE,
-        effort=effort,
+        samples=search.samples or SAMPLES_PER_SIZE,
+        effort=search.effort,
         progress=progress if progress is None or family.slice_ is None else _about_the_slice(progress),
         deadline=deadline,
         any_values=family.any_values,
@@ -290,8 +293,13 @@ def _certified(
     proved: Proved, family: SpecFamily, path: Path, deadline: Deadline, progress: Callable[[str], None] | None
 ) -> Proved:
     from model.prove.any_size.certificate.check import certificate_of
+    from model.prove.any_value import certificate as for_any_value
 
     tell = progress or tell_nobody
+    if proved.beyond is not None:
+        return _with_certificate(
+            proved, path, lambda: for_any_value.certificate_of(proved, deadline, tell, proved.assumption)
+        )
     return _with_certificate(
         proved, path, lambda: certificate_of(proved, family.any_values, deadline, tell, assumption=proved.assumption)
     )

@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TypeVar
 
+from model.language.machine.out_of_date import Note
 from model.prove.certificate.contents import NotCertified, Refuted, Written
 from model.prove.certificate.making import store
 from model.results.proof import CertificateStatus, Claimed, Proof
@@ -25,6 +26,9 @@ def with_certificate(proof: P, path: Path, make: Callable[[], Written]) -> P:
         status = CertificateStatus(path, problem=str(why), has_older_file=path.exists())
         return replace(_withdrawn(proof) if isinstance(why, Refuted) else proof, certificate=status)
     claims = tuple(verdict.name for verdict in proof.properties if verdict.name in written.claims)
+    if written.covers_only is not None:
+        note = Note(f"cvc5 did not confirm all sizes in time, so {path} has the proof {written.covers_only}")
+        proof = replace(proof, warnings=(*proof.warnings, note))
     return replace(proof, certificate=CertificateStatus(path, claims))
 
 

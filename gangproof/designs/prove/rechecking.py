@@ -27,7 +27,7 @@ from model.prove.certificate.read import Certified, read_certificate
 from model.results.verdict import changed
 from model.results.wording import format_values
 from specs._support.assuming import assuming
-from specs._support.families import SpecFamily, family_of
+from specs._support.families import SpecFamily, design_family, family_of
 from specs._support.subjects import subject_of
 from specs.registry import SHIPPED
 
@@ -51,6 +51,8 @@ def verify_certificate(
     tell = progress or tell_nobody
     if certified.is_for_any_size:
         return _verify_for_any_size(certified, _instance(spec, **parameters), Deadline(time_limit), tell)
+    if certified.is_for_any_value:
+        return _verify_for_any_value(certified, _instance(spec, **parameters), Deadline(time_limit), tell)
     built = current_machine(spec, **parameters)
     name = [spec] if isinstance(spec, str) else command_words(spec)[:1]
     words = name and [*name, *format_values(changed(built.parameters, built.defaults)).split()]
@@ -82,6 +84,20 @@ def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Dea
     check_not_sliced(family)
     current_machine(family.machine)
     checked = check_certificate(certified, family.build, family.parameters, deadline, tell)
+    return _with_subject(checked, family.machine)
+
+
+def _verify_for_any_value(certified: Certified, instance: Instance, deadline: Deadline, tell: Tell) -> Verified:
+    from gangproof.designs.prove.cycles import build_from_numbers
+    from model.prove.any_value.certificate import check_certificate
+
+    if certified.assumption:
+        instance = assuming(instance, certified.assumption)
+    family = design_family(instance)
+    assert family.instance is not None
+    current_machine(family.machine)
+    build = build_from_numbers(family.instance)
+    checked = check_certificate(certified, build, family.machine.with_auxiliary(), deadline, tell)
     return _with_subject(checked, family.machine)
 
 

@@ -7,13 +7,22 @@ import math
 import random
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from model.parameters.points import Point
 from model.parameters.tuples import fitted, items_of
 
 Numbers: TypeAlias = tuple[int, ...]
 """One set: a value for each number of a box, in the order of its ``ranges``."""
+
+UNBOUNDED: Final = 2**256
+"""The stop of a range that has no end, in a proof for every value. Lowering needs an interval for each expression, and
+no constant of a spec can tell this one from infinity."""
+
+
+def is_finite(bound: int) -> bool:
+    """Whether ``bound`` is a real end of a range, and not computed from `UNBOUNDED`. A solver needs only real ones."""
+    return abs(bound) < 2**64
 
 
 @dataclass(frozen=True)
@@ -41,12 +50,17 @@ class Box:
     @property
     def count(self) -> int:
         """The number of sets."""
-        return math.prod(map(len, self.ranges.values()))
+        return math.prod(values.stop - values.start for values in self.ranges.values())
 
     @property
     def open_numbers(self) -> list[str]:
         """The numbers that have more than one value."""
-        return [number for number, values in self.ranges.items() if len(values) > 1]
+        return [number for number, values in self.ranges.items() if values.stop - values.start > 1]
+
+    @property
+    def is_unbounded(self) -> bool:
+        """Whether some number has no greatest value. Only a solver can search such a box."""
+        return any(values.stop == UNBOUNDED for values in self.ranges.values())
 
     @functools.cached_property
     def centre(self) -> Numbers:

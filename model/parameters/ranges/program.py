@@ -20,7 +20,7 @@ from model.lowering.lower import Lowering, Write
 from model.lowering.trivial import WithoutRanges
 from model.parameters.family.regions import Region
 from model.parameters.points import value_of
-from model.parameters.ranges.box import Box, Numbers, parameter_of
+from model.parameters.ranges.box import UNBOUNDED, Box, Numbers, parameter_of
 from model.results.node import Node
 
 _DIVISOR: Final = "it is a divisor"
@@ -71,7 +71,7 @@ class OpenProgram:
             cell: list(map(term_of, values)) for cell, values in enumerate(choices, first_number - len(choices))
         }
         """The terms of the values with which each of these cells may start."""
-        self.grounder: Final = _OpenGrounder(self.machine, self.cells)
+        self.grounder: Final = _OpenGrounder(self.machine, self.cells, Graph(has_64_bits=not box.is_unbounded))
         self.start_nodes: Final = {cell: list(map(self.grounder.term, terms)) for cell, terms in self.starts.items()}
         self.program: Final = _OpenLowering(self.machine, self.grounder, deadline).program()
         self.in_region: Final = self.program.graph.both(map(self.grounder.term, region))
@@ -83,7 +83,22 @@ class OpenProgram:
         named = dict(zip(self.cells, numbers, strict=True))
         return all(value_of(comparison, named) for comparison in self.region)
 
-    def grounder_without_ranges(self) -> Grounder:
+    def ordinary_starts(self) -> list[Sequence[Any]]:
+        """The values with which each cell of the first group may start."""
+        machine = self.machine
+        choices = [one_of.values for variable in machine.variables for _, one_of in machine.initial_choices(variable)]
+        return list(choices[: len(choices) - len(self.starts) - len(self.cells)])
+
+    def open_ends(self) -> dict[int, tuple[Node, Node]]:
+        """The least and the greatest value of each cell whose range depends on the numbers."""
+        ends = {}
+        for number, cell in enumerate(self.grounder.cells):
+            if cell.variable.is_open:
+                least, greatest = (self.grounder.term(term_of(end)) for end in cell.variable.ends)
+                ends[number] = least, greatest
+        return ends
+
+    def grounder_without_ranges(self) -> _OpenGrounder:
         """A grounder with a graph of its own, in which a variable may be any integer."""
         return _OpenWithoutRanges(self.machine, self.cells, Graph(has_64_bits=False))
 
@@ -101,7 +116,7 @@ def bounds_of(box: Box, term: Term) -> range:
     try:
         node = _node(graph, numbers, term)
     except NeedsValues:  # lowering reports it, outside the spec's function
-        return range(-(2**63), 2**63)
+        return range(-UNBOUNDED, UNBOUNDED) if box.is_unbounded else range(-(2**63), 2**63)
     return range(node.low, node.high + 1)
 
 
@@ -148,6 +163,8 @@ def _check_is_closed(machine: Machine, box: Box) -> None:
 
 def _may_be_too_large(box: Box, term: Term) -> bool:
     """Whether the language may refuse ``term`` as a constant in some set. Only a plain build reports that."""
+    if box.is_unbounded:
+        return False  # a proof may cover refused sets too, since it does not count them
     values = bounds_of(box, term)
     return max(-values.start, values.stop - 1) > LARGEST
 
@@ -168,7 +185,7 @@ def _with_numbers(machine: Machine, computed: list[VariableBase], box: Box) -> M
         variable.initial = machine.values(variable.domain).start  # `initial_open_cells` replaces it
     other = machine.without_slips()
     ordinary = [variable for variable in machine.variables if all(variable is not each for each in computed)]
-    numbers = [Scalar(f"value of {number}", values, values.start) for number, values in box.ranges.items()]
+    numbers = [_cell_for(number, values) for number, values in box.ranges.items()]
     other.variables = [*ordinary, *computed, *numbers]
     # Elements that are alike in one set differ in another.
     other.sorts = {sort: replace(declared, symmetric=False) for sort, declared in machine.sorts.items()}
@@ -177,10 +194,18 @@ def _with_numbers(machine: Machine, computed: list[VariableBase], box: Box) -> M
     return other
 
 
+def _cell_for(number: str, values: range) -> Scalar:
+    if values.stop != UNBOUNDED:
+        return Scalar(f"value of {number}", values, values.start)
+    cell = Scalar(f"value of {number}", range(1), values.start)
+    cell.domain = values  # no spec could declare it
+    return cell
+
+
 class _OpenGrounder(Grounder):
     """Reads an open entry of a table as its term over the numbers, which are in ``cells``."""
 
-    def __init__(self, machine: Machine, cells: Mapping[str, int], graph: Graph | None = None) -> None:
+    def __init__(self, machine: Machine, cells: Mapping[str, int], graph: Graph) -> None:
         super().__init__(machine, graph)
         self._numbers: Final = {number: Grounder.read(self, cell) for number, cell in cells.items()}
 

@@ -12,7 +12,6 @@ from dataclasses import replace
 from typing import Final
 
 from model.language import Property, PropertyKind
-from model.language.terms.open_values import term_of
 from model.lowering.ground import Graph, parts
 from model.lowering.trivial import GOALS, demanded, is_audited, may_be_valid
 from model.lowering.validity import counterexample
@@ -65,10 +64,8 @@ def _met_initially(opened: OpenProgram, states: StateGraph, goal: Property) -> S
 def _beyond_their_ranges(opened: OpenProgram) -> Iterator[Node]:
     """The program has widened each open range for all sets. Yield the conditions that a cell is outside its own."""
     grounder, graph = opened.grounder, opened.program.graph
-    for number, cell in enumerate(grounder.cells):
-        if cell.variable.is_open:
-            low, high = (grounder.term(term_of(end)) for end in cell.variable.ends)
-            yield from (graph.less(grounder.read(number), low), graph.less(high, grounder.read(number)))
+    for number, (low, high) in opened.open_ends().items():
+        yield from (graph.less(grounder.read(number), low), graph.less(high, grounder.read(number)))
 
 
 def _in_state(graph: Graph, condition: Node, state: Mapping[Node, int]) -> Node:

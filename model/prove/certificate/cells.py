@@ -6,6 +6,7 @@ from typing import Final
 
 from model.language import Machine
 from model.language.terms.types import Domain, EnumType, SortType, domain_type
+from model.parameters.ranges.box import is_finite
 from model.prove.certificate.syntax import SExpr, number, symbol
 
 _SMT_LIB = "_ abs and as distinct div exists false forall ite let match mod not or par true xor"
@@ -64,4 +65,6 @@ class CellNames:
     def is_in_domain(self, index: int, value: SExpr) -> SExpr:
         """The number ``value`` is in the domain of the cell with this index."""
         values = self.values[index]
-        return ("<=", number(values.start), value, number(values.stop - 1))
+        least = [number(values.start)] if is_finite(values.start) else []
+        greatest = [number(values.stop - 1)] if is_finite(values.stop) else []
+        return ("<=", *least, value, *greatest) if least or greatest else "true"

@@ -56,6 +56,8 @@ class Written:
     claims: tuple[str, ...]
     k: int
     lemmas: int
+    covers_only: str | None = None
+    """The sizes and values that it covers, if those are fewer than the proof's."""
 
 
 def in_state(name: str, state: int) -> str:

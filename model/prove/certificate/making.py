@@ -56,7 +56,7 @@ def make_certificate(machine: Machine, proof: Proof, time_limit: float | None = 
     longest = max(c.k or 1 for c in proved)
     lemmas = list({lemma.text: lemma for c in proved for lemma in c.lemmas}.values())
     words = [lemma.text for lemma in lemmas]
-    formulas = _formulas(machine, lemmas)
+    formulas = lemma_formulas(machine, lemmas)
     deadline = Deadline(_CVC5_SECONDS if time_limit is None else min(time_limit, _CVC5_SECONDS))
     program = lower(machine)
 
@@ -100,7 +100,8 @@ def store(written: Written, path: Path) -> Written:
     return written
 
 
-def _formulas(machine: Machine, lemmas: Sequence[Lemma]) -> tuple[SExpr | OfAll, ...]:
+def lemma_formulas(machine: Machine, lemmas: Sequence[Lemma]) -> tuple[SExpr | OfAll, ...]:
+    """The ``lemmas`` as formulas over state 0 of a certificate."""
     # Lemmas come from another lowering, with other node numbers, so they cannot use shared names.
     cells = CellNames(machine)
     terms = Terms(cells, 0)

@@ -31,6 +31,7 @@ from model.results.errors import FileError
 LARGEST: Final = 16 * 2**20
 """The largest file that is read, in bytes."""
 ANY_SIZE_VERSION: Final = "3"
+ANY_VALUE_VERSION: Final = "4"
 MAX_LEMMAS: Final = 10_000
 _NUMERAL = re.compile(r"0|[1-9][0-9]{0,18}")
 _LEMMA = re.compile(r"\|lemma ([1-9][0-9]*)\|")
@@ -56,6 +57,8 @@ class Certified:
     lineage: Lineage | None = None
     """From a comment. It only selects the spec to check against, so it need not be true."""
     is_for_any_size: bool = field(default=False, kw_only=True)
+    is_for_any_value: bool = field(default=False, kw_only=True)
+    """Whether it covers every value, but at fixed numbers of elements."""
     release: str | None = field(default=None, kw_only=True)
     """For one size, the version that wrote it, if that is after 0.6.0. It is from a comment too."""
     assumption: str = field(default="", kw_only=True)
@@ -126,17 +129,16 @@ def read_certificate(path: Path) -> Certified:
         if not found[name]:
             raise FileError(f"{path}:1: not a certificate: (set-info {name} ...) is missing")
     version, k = found[":gangproof-certificate"][0], found[":k"][0]
-    if version not in (VERSION, ANY_SIZE_VERSION):
+    if version not in (VERSION, ANY_SIZE_VERSION, ANY_VALUE_VERSION):
         raise FileError(
-            f"{path}:1: unsupported certificate version {version}; this gangproof reads up to {ANY_SIZE_VERSION}"
+            f"{path}:1: unsupported certificate version {version}; this gangproof reads up to {ANY_VALUE_VERSION}"
         )
     if not _NUMERAL.fullmatch(k) or not 1 <= int(k) <= LONGEST_K:
         raise FileError(f"{path}:1: the induction depth must be from 1 to {LONGEST_K}, not {k}")
     lineage = Lineage(stated[1], Stamp(*stated.groups("")[1:])) if (stated := _LINEAGE.search(source)) else None
     parameters, claims = tuple(found[":parameter"]), tuple(found[":claim"])
-    is_open = version == ANY_SIZE_VERSION
     release = written[1] if (written := _RELEASE.search(source)) else None
-    assumption = "".join(found[":assume"]) if is_open else ""
+    assumption = "".join(found[":assume"]) if version != VERSION else ""
     return Certified(
         path,
         found[":spec"][0],
@@ -145,7 +147,8 @@ def read_certificate(path: Path) -> Certified:
         int(k),
         read,
         lineage,
-        is_for_any_size=is_open,
+        is_for_any_size=version == ANY_SIZE_VERSION,
+        is_for_any_value=version == ANY_VALUE_VERSION,
         release=release,
         assumption=assumption,
     )

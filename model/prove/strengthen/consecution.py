@@ -14,7 +14,7 @@ from typing import Final, TypeAlias
 
 import z3
 
-from model.parameters.smt.arithmetic import LOGIC, Formula
+from model.parameters.smt.arithmetic import Formula
 from model.parameters.smt.solving import Deadline, ask
 from model.prove.encoding import Encoding, View
 from model.prove.strengthen.samples import Values
@@ -121,7 +121,7 @@ class Consecution:
         solver = self._solvers.pop(name, None)
         if solver is None:
             obligation = self._obligations[name]
-            solver = self._encoding.words.solver(LOGIC)
+            solver = self._encoding.solver()
             # Without a scope, z3 uses a non-incremental solver for the first query and builds its clauses twice.
             solver.push()
             solver.add(self._domains, obligation.violated, *(self._assumptions[n].meaning for n in obligation.relevant))

@@ -26,10 +26,12 @@ _FIRST: Final = 1024
 _DENOMINATORS: Final = (1, 2, 3)
 
 
-def equalities(program: Program, states: States, tick: Callable[[], None] = lambda: None) -> list[Node]:
+def equalities(
+    program: Program, states: States, tick: Callable[[], None] = lambda: None, terms: Sequence[Node] = ()
+) -> list[Node]:
     """The linear equalities that hold in all ``states``, of shape (states, cells). ``tick`` is called regularly and may
-    raise to stop the work."""
-    unknowns = _unknowns(program)
+    raise to stop the work. ``terms`` are further unknowns."""
+    unknowns = [*_unknowns(program), *terms]
     values = numbers(unknowns, states)
     found = (_equality(program.graph, unknowns, v.tolist()) for v in _vectors(values, tick))
     return [node for node in found if node.op != "const"]

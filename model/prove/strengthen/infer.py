@@ -20,7 +20,7 @@ from model.prove.claims import Claim
 from model.prove.encoding import Encoding
 from model.prove.strengthen.cover import Samples
 from model.prove.strengthen.equalities import equalities
-from model.prove.strengthen.learn import Learned, Learner
+from model.prove.strengthen.learn import Learned, Learner, SampledGuesses
 from model.prove.strengthen.reachable import ReachableLearner
 from model.prove.strengthen.samples import States
 from model.prove.strengthen.schema import Schemas
@@ -95,4 +95,5 @@ class Inference:
         sizes = np.array([[each.start, each.stop - each.start] for each in cells], np.int64).reshape(-1, 2)
         known = Samples(vocabulary(program, claims, equalities(program, states, tick)), states, sizes, tick)
         # The encoding comes last: its words must be wide enough for what the lemmas add up.
-        return Learner(Encoding(program), claims, known, Schemas(program, states), self._deadline)
+        encoding = Encoding(program)
+        return Learner(encoding, claims, SampledGuesses(program.graph, known, Schemas(program, states)), self._deadline)

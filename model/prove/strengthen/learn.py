@@ -9,12 +9,12 @@ from __future__ import annotations
 
 import contextlib
 import math
-from collections.abc import Callable, Mapping, Sequence, Set
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
-from typing import Final
+from typing import Final, Protocol
 
-from model.parameters.smt.arithmetic import LOGIC
-from model.parameters.smt.solving import Deadline, OutOfTime, ask_also, work_done
+from model.lowering.ground import Graph
+from model.parameters.smt.solving import Deadline, OutOfTime, ask_also, limited_work, work_done
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding, View
 from model.prove.needs import all_below, claim_atoms
@@ -72,31 +72,77 @@ class Learned:
         return self.own[claim] if claim in self.own else all_below([claim], self.needs.__getitem__)
 
 
+class Guesses(Protocol):
+    """Where a `Learner` gets its lemmas. It trusts none of them."""
+
+    def lemmas(self, goal: Name, state: State) -> Iterator[Lemma]:
+        """Yield lemmas that exclude ``state``, from which a step violates ``goal``. The best one comes first."""
+
+    def note_state(self, state: State) -> None:
+        """Take note of an initial state in which a lemma is false."""
+
+
+@dataclass(frozen=True, slots=True)
+class SampledGuesses:
+    """The `Guesses` that hold in a fixed set of ``samples``."""
+
+    graph: Graph
+    samples: Samples
+    schemas: Schemas
+
+    def lemmas(self, goal: Name, state: State) -> Iterator[Lemma]:
+        """Yield one clause: first for all elements, if it holds for them, and then as it is."""
+        literals = self.samples.clause(state)
+        if literals is None:
+            return
+        atoms = [self.samples.atoms[literal.atom] for literal in literals]
+        pairs = zip(atoms, literals, strict=True)
+        clause = tuple(atom if literal.positive else self.graph.no(atom) for atom, literal in pairs)
+        if (of_all := self.schemas.of(clause)) is not None:
+            schema, clauses = of_all
+            yield Lemma(clauses, schema)
+        yield Lemma((clause,))
+
+    def note_state(self, state: State) -> None:
+        """The samples stay as they are."""
+
+
 class Learner:
     """Makes ``claims`` inductive. They must not be goals, and must hold in the samples and in the initial states, which
-    is checked here only for lemmas."""
+    is checked here only for lemmas.
+
+    In its first turn, a claim may try ``first_share`` lemmas. With ``work_per_query``, a claim or lemma is given up if
+    z3 needs more resource units for it.
+    """
 
     def __init__(
-        self, encoding: Encoding, claims: Sequence[Claim], samples: Samples, schemas: Schemas, deadline: Deadline
+        self,
+        encoding: Encoding,
+        claims: Sequence[Claim],
+        guesses: Guesses,
+        deadline: Deadline,
+        *,
+        first_share: int = _FIRST_SHARE,
+        work_per_query: int | None = None,
     ) -> None:
         self._encoding: Final = encoding
         self._graph: Final = encoding.program.graph
-        self._samples: Final = samples
-        self._schemas: Final = schemas
+        self._guesses: Final = guesses
+        self._work_per_query: Final = work_per_query
         self._deadline: Final = deadline
         self._claims: Final = {c.name: c for c in claims}
         self._lemmas: Final[dict[int, Lemma]] = {}
         self._steps: Final = Steps(encoding.program)
         self._view: Final = View(encoding.state("0"))
         self._consecution: Final = Consecution(encoding, self._view)
-        self._begin: Final = encoding.words.solver(LOGIC)
+        self._begin: Final = encoding.solver()
         self._begin.add(encoding.in_domains(self._view.before), encoding.initial(self._view.before))
         self._assumed: Final[set[Name]] = set(self._claims)
         self._needs: Final[dict[Name, Core]] = {}
         self._blocked: Final[dict[str, State]] = {}
         self._known: Final[set[tuple[Clause, ...]]] = set()
         self._waiting: list[list[Name]] = [[name] for name in self._claims]
-        self._share = _FIRST_SHARE
+        self._share = first_share
         graph = self._graph
         for claim in claims:
             deadline.check()
@@ -125,10 +171,10 @@ class Learner:
                     most = len(self._known) + self._share
                     while stack and len(self._known) < most:
                         if len(self._known) > most_lemmas or work_done(self._begin) > most_work:
-                            return Learned(dict(self._lemmas), self._closed(), dict(self._blocked))
+                            return self.so_far()
                         if progress is not None:
                             progress(len(self._lemmas), sum(map(len, self._waiting)))
-                        self._advance(stack)
+                        self._advance_within_limit(stack)
                 self._waiting = [stack for stack in self._waiting if stack]
                 self._share *= 2
         except OutOfTime as out:
@@ -136,10 +182,25 @@ class Learner:
             return Learned(self._lemmas, self._closed(), self._blocked, str(out))
         return Learned(self._lemmas, self._needs, self._blocked)
 
+    def so_far(self) -> Learned:
+        """The proofs that are complete by now."""
+        return Learned(dict(self._lemmas), self._closed(), dict(self._blocked))
+
     @property
     def is_done(self) -> bool:
         """Whether `learn` has nothing left to try, or no time."""
         return not self._waiting
+
+    def _advance_within_limit(self, stack: list[Name]) -> None:
+        if self._work_per_query is None:
+            self._advance(stack)
+            return
+        try:
+            with limited_work(self._encoding.words.context, self._work_per_query):
+                self._advance(stack)
+        except OutOfTime:  # or z3 has given up
+            self._deadline.check()
+            self._give_up(stack)
 
     def _advance(self, stack: list[Name]) -> None:
         """Prove the top of ``stack``, push a lemma that it needs, or give it up."""
@@ -149,17 +210,20 @@ class Learner:
             self._needs[name] = answer
             stack.pop()
             return
-        lemma = self._lemma(answer)
+        lemma = self._lemma(name, answer)
         if lemma is not None:
             stack.append(lemma)
             return
-        # No lemma excludes the state, so give up this obligation and redo the proofs that used it.
         if isinstance(name, str):
             self._blocked[name] = answer
-        else:
+        self._give_up(stack)
+
+    def _give_up(self, stack: list[Name]) -> None:
+        """Drop the top of ``stack``, and push the proofs that have used it, which must be redone."""
+        name = stack.pop()
+        if isinstance(name, int):
             self._lemmas.pop(name)
         self._assumed.discard(name)
-        stack.pop()
         again = [n for n, on in self._needs.items() if name in on]
         stack += again
         for each in again:
@@ -206,17 +270,9 @@ class Learner:
                 needs |= found
         return replace(learned, own=own)
 
-    def _lemma(self, state: State) -> int | None:
+    def _lemma(self, goal: Name, state: State) -> int | None:
         """The number of a new lemma that excludes ``state``, None if there is none that was not refuted before."""
-        found = self._samples.clause(state)
-        if found is None:
-            return None
-        nodes = [self._samples.atoms[each.atom] for each in found]
-        clause = tuple(n if each.positive else self._graph.no(n) for n, each in zip(nodes, found, strict=True))
-        of_all = self._schemas.of(clause)
-        # If the quantified lemma is not inductive, the single clause may be.
-        lemmas = [Lemma((clause,))] if of_all is None else [Lemma(of_all[1], of_all[0]), Lemma((clause,))]
-        for lemma in lemmas:
+        for lemma in self._guesses.lemmas(goal, state):
             if lemma.clauses not in self._known:
                 self._known.add(lemma.clauses)
                 if self._is_assumed(len(self._known), lemma):
@@ -228,7 +284,9 @@ class Learner:
         graph = self._graph
         clauses = [graph.either(clause) for clause in lemma.clauses]
         holds = graph.both(clauses)
-        if ask_also(self._begin, self._encoding.holds(graph.no(holds), self._view), self._deadline)[0] is not None:
+        model, _ = ask_also(self._begin, self._encoding.holds(graph.no(holds), self._view), self._deadline)
+        if model is not None:
+            self._guesses.note_state(self._encoding.value(model, self._view.before))
             return False
         violated = graph.either(step for clause in clauses for step in self._steps.into(graph.no(clause)))
         self._consecution.add(number, holds, violated, lemma.atoms)

@@ -77,16 +77,20 @@ _APPLY: dict[str, Callable[..., NDArray[np.int64] | NDArray[np.bool_]]] = {
 
 
 class Values:
-    """Evaluates boolean ``nodes`` in one state at a time."""
+    """Evaluates ``nodes`` in one state at a time, with integers of any size."""
 
     def __init__(self, nodes: Sequence[Node]) -> None:
         order = parts(nodes)
         place = {node.number: i for i, node in enumerate(order)}
         self._program = [(node.op, node.value, [place[a.number] for a in node.args]) for node in order]
-        self._wanted = np.array([place[n.number] for n in nodes], np.int64)
+        self._wanted = [place[n.number] for n in nodes]
 
     def truth(self, state: Sequence[int]) -> NDArray[np.bool_]:
         """Which of the nodes hold in ``state``, of raw values."""
+        return np.array(self.of(state), np.bool_)
+
+    def of(self, state: Sequence[int]) -> list[int]:
+        """The value of each node in ``state``. A condition is 0 or 1."""
         known: list[int] = []
         for op, value, args in self._program:
             match op:
@@ -100,7 +104,7 @@ class Values:
                     known.append(known[args[0]] % value)
                 case _:
                     known.append(_OF_ONE[op](*[known[a] for a in args]))
-        return np.asarray(np.array(known, np.int64)[self._wanted] != 0)
+        return [known[place] for place in self._wanted]
 
 
 _OF_ONE: dict[str, Callable[..., int]] = {

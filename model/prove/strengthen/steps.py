@@ -27,7 +27,8 @@ class Steps:
         self._after: Final[list[dict[int, Node]]] = [{} for _ in program.instances]
         no, both = self._graph.no, self._graph.both
         self._enabled: Final = [both(i.conjuncts) for i in program.instances]
-        self._sound: Final = [both([*i.conjuncts, no(i.write_fault), no(i.range_fault)]) for i in program.instances]
+        self.sound: Final = [both([*i.conjuncts, no(i.write_fault), no(i.range_fault)]) for i in program.instances]
+        """For each instance, the condition under which it takes a step without a fault."""
         self._writes: Final = [sum(1 << cell for cell in written) for written in self._written]
 
     def into(self, bad: Node) -> list[Node]:
@@ -35,12 +36,16 @@ class Steps:
         reads = self._cells_of(bad)
         places = [place for place, writes in enumerate(self._writes) if writes & reads]
         changed = [(place, after) for place in places if (after := self._put(place, bad)) is not bad]
-        return [self._graph.both([self._sound[place], after]) for place, after in changed]
+        return [self._graph.both([self.sound[place], after]) for place, after in changed]
 
     def violating(self, claim: Claim) -> list[Node]:
         """For each instance, the condition under which its step violates the step property ``claim``."""
-        guards = self._enabled if claim.leads_nowhere else self._sound
+        guards = self._enabled if claim.leads_nowhere else self.sound
         return [self._graph.both([guards[place], violated]) for place, violated in claim.steps]
+
+    def failing(self, claim: Claim) -> Node:
+        """The condition under which a state violates ``claim``, or has a step that does."""
+        return self._graph.either(self.violating(claim)) if claim.state is None else claim.state
 
     def _cells_of(self, node: Node) -> int:
         """A bit set of the cells that ``node`` reads in the state before the step."""

@@ -38,16 +38,16 @@ def vocabulary(program: Program, claims: Iterable[Claim], sums: Iterable[Node] =
         if node.op != "const":
             found.setdefault(node.number, node)
 
-    for node in [*_cells(program), *sums]:
+    for node in [*cell_atoms(program), *sums]:
         add(node)
     plain = len(found)
-    parts = [n for n in _parts(program, claims) if _leaves(n) <= _MAX_LEAVES]
+    parts = [n for n in expressions_of(program, claims) if leaves(n) <= _MAX_LEAVES]
     for node in parts:
         if node.boolean:
             add(node)
     terms = _terms(parts)
     for a, b in itertools.combinations(terms, 2):
-        if a.low <= b.high and b.low <= a.high and _leaves(a) + _leaves(b) <= _MAX_LEAVES:
+        if a.low <= b.high and b.low <= a.high and leaves(a) + leaves(b) <= _MAX_LEAVES:
             add(graph.equal(a, b))
             add(graph.less(a, b))
             add(graph.less(b, a))
@@ -61,20 +61,20 @@ def plain_atoms(program: Program, claims: Iterable[Claim]) -> list[Node]:
     """The spec's own comparisons, and enough atoms to distinguish all values of each cell."""
     graph, machine = program.graph, program.machine
     found = [
-        *_cells(program),
-        *(n for n in _parts(program, claims) if n.op in ("<", "==") and _leaves(n) <= _MAX_LEAVES),
+        *cell_atoms(program),
+        *(n for n in expressions_of(program, claims) if n.op in ("<", "==") and leaves(n) <= _MAX_LEAVES),
     ]
     for number, cell in enumerate(machine.cells()):
         values = machine.values(cell.variable.domain)
         if len(values) > _MAX_VALUES:
-            # `_cells` has only the values at the ends. Binary digits cover a domain of any size with few atoms.
+            # `cell_atoms` has only the values at the ends. Binary digits cover a domain of any size with few atoms.
             offset = graph.sub(graph.cell(number, values, False), graph.const(values.start))
             digits = (graph.mod(graph.div(offset, 1 << bit), 2) for bit in range((len(values) - 1).bit_length()))
             found += [graph.equal(digit, graph.const(0)) for digit in digits]
     return list({node.number: node for node in found if node.op != "const"}.values())
 
 
-def _cells(program: Program) -> Iterable[Node]:
+def cell_atoms(program: Program) -> Iterable[Node]:
     """Comparisons of each cell with constants."""
     graph, machine = program.graph, program.machine
     for number, cell in enumerate(machine.cells()):
@@ -107,7 +107,7 @@ def _values(low: int, high: int) -> Iterable[int]:
     return [*range(low, low + half), *range(high - half + 1, high + 1)]
 
 
-def _parts(program: Program, claims: Iterable[Claim]) -> Iterable[Node]:
+def expressions_of(program: Program, claims: Iterable[Claim]) -> Iterable[Node]:
     """Every expression over one state in the machine and ``claims``, in order of creation."""
     roots: list[Node] = [program.terminal]
     for instance in program.instances:
@@ -123,13 +123,13 @@ def _parts(program: Program, claims: Iterable[Claim]) -> Iterable[Node]:
             yield node
 
 
-def _leaves(node: Node, most: int = _MAX_LEAVES) -> int:
+def leaves(node: Node, most: int = _MAX_LEAVES) -> int:
     """Count the reads of cells, with repetition, stopping above ``most``."""
     if node.op in ("cell", "const"):
         return int(node.op == "cell")
     count = 0
     for each in node.args:
-        count += _leaves(each, most - count)
+        count += leaves(each, most - count)
         if count > most:
             break
     return count

@@ -1,0 +1,189 @@
+"""Answers ``prove --any`` for a spec with a scheduling cycle, which means one with `in_order`, `then` or `local`.
+
+`model.prove.any_value` proves its safety properties for every value, but only at a few numbers of elements. So the
+search of ``check --draws`` follows, and looks for a fault at other sizes, or in what was not proved. It varies only
+the parameters that the user has asked about, so a VIOLATED means the same as after a proof for any size.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+from gangproof.designs.check.api import check
+from gangproof.designs.repeating import command_for_draws, command_for_ranges
+from gangproof.designs.specs import Instance
+from gangproof.runtime.arguments import value_text
+from gangproof.runtime.deadline import Deadline
+from model.language import Machine
+from model.language.machine.out_of_date import Note
+from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
+from model.parameters.points import Build
+from model.parameters.shape import Shape
+from model.parameters.tuples import is_numeric
+from model.prove.any_value.prover import Question, prove_any_value
+from model.results.proof import Claimed, Method, Proof, Search
+from model.results.trace import in_steps
+from model.results.verdict import Outcome, ScopeVerdict, Verdict
+from model.results.wording import format_values
+from specs._support.building import builder
+from specs._support.families import SpecFamily
+from specs._support.forwarding import may_derive_defaults
+
+_DRAWS: Final = 40
+"""About ten seconds. The user has asked for a proof, and not for a long search."""
+_DRAWS_WITHOUT_PROOF: Final = 5
+"""If nothing is proved, the user should soon hear that `check` is the right command."""
+_MORE_DRAWS: Final = 1_000
+"""For the longer search that the answer suggests."""
+_MAX_STATES: Final = 1_000_000
+"""At the given sizes. Those of a proof may well be too large for a complete search."""
+
+
+@dataclass(frozen=True, slots=True)
+class BeyondProof:
+    """What is known outside a proof at fixed sizes, and the commands that look further."""
+
+    search: Verdict | None
+    """That of the draws, unless a violation or the time limit came first."""
+    command: str
+    """For more draws."""
+    liveness: tuple[str, ...]
+    """The selected liveness properties that were not seen to be violated."""
+    liveness_command: str
+
+
+def prove_at_fixed_sizes(
+    family: SpecFamily,
+    names: Sequence[str],
+    *,
+    are_values_named: bool,
+    effort: int,
+    deadline: Deadline,
+    tell: Callable[[str], None],
+) -> tuple[Proof, BeyondProof]:
+    """Prove the properties ``names``, or all safety properties, and then search for faults beyond that proof."""
+    assert family.instance is not None
+    machine = family.machine.with_auxiliary()
+    question = Question(
+        build=build_from_numbers(family.instance),
+        values=numeric_parameters(family),
+        machine=machine,
+        properties=machine.with_parts(names),
+        numbers=family.any_values,
+        are_required=are_values_named,
+    )
+    proof = prove_any_value(question, deadline, tell, effort)
+
+    fixed = _fixed_parameters(family)
+    instance = _keeping(family.instance, {name: value for name, value in fixed.items() if is_numeric(value)})
+    auxiliary = {claim.name for claim in family.machine.auxiliaries}  # only the prover reads these
+    selected = [name for name in names or [row.name for row in proof.properties] if name not in auxiliary]
+    unviolated = [name for name in selected if proof[name].outcome is not Outcome.VIOLATED]
+    search = None
+    if _is_worth_drawing(proof, unviolated, deadline):
+        search = check(
+            instance,
+            only=unviolated,
+            draws=_DRAWS_WITHOUT_PROOF if proof.any_size is None else _DRAWS,
+            max_states=_MAX_STATES,
+            coverage=False,
+            time_limit=deadline.left and max(0.1, round(deadline.left, 1)),  # its message shows the number
+            stop=deadline.stop,
+            draw_progress=tell,
+        )
+        proof = _with_violations(proof, search, fixed, deadline.spent)
+
+    answered = {row.name: row.outcome for row in proof.properties}
+    declared = [*(claim.name for claim in family.machine.properties if not claim.is_generated), DEADLOCK_FREE]
+    of_liveness = [claim.name for claim in machine.properties if claim.kind.is_liveness]
+    liveness = tuple(name for name in of_liveness if answered.get(name) is Outcome.UNKNOWN)
+    beyond = BeyondProof(
+        search=search,
+        command=command_for_draws(instance, selected if names else (), _MORE_DRAWS),
+        liveness=liveness,
+        liveness_command=_liveness_command(instance, liveness, search),
+    )
+    left_out = tuple(name for name in declared if name not in answered)
+    return replace(proof, left_out=left_out, seconds=deadline.spent), beyond
+
+
+def build_from_numbers(instance: Instance) -> Build:
+    """The spec as a function of its numeric parameters, with the auxiliary invariants among its properties."""
+    build = builder(instance, implicit={})
+
+    def with_numbers(**numbers: Any) -> Machine:
+        return build(**{**instance.values, **numbers}).with_auxiliary()
+
+    return with_numbers
+
+
+def numeric_parameters(family: SpecFamily) -> dict[str, Any]:
+    """The value of each numeric parameter, except for those whose defaults the spec computes from the others."""
+    assert family.instance is not None
+    values = {name: value for name, value in family.parameters.items() if is_numeric(value)}
+    if not may_derive_defaults(family.instance.written):
+        return values
+    derived = Shape(family.build, family.parameters, family.machine, plain=True).derived
+    for name in values:  # a variation may pass another default than the signature of its base has
+        actual = family.machine.parameters.get(name, values[name])
+        values[name] = tuple(actual) if isinstance(actual, list) else actual
+    return {name: value for name, value in values.items() if name not in derived and is_numeric(value)}
+
+
+def _is_worth_drawing(proof: Proof, unviolated: Sequence[str], deadline: Deadline) -> bool:
+    """After a violation, draws are only for what is still unknown."""
+    if not unviolated or deadline.left == 0 or deadline.stop():
+        return False
+    if any(row.name in NO_FAULT and row.outcome is Outcome.VIOLATED for row in proof.properties):
+        return False
+    return proof.outcome is not Outcome.VIOLATED or any(proof[name].outcome is Outcome.UNKNOWN for name in unviolated)
+
+
+def _fixed_parameters(family: SpecFamily) -> dict[str, object]:
+    """Those that are neither open nor the size of a sort."""
+    others = {name: value for name, value in family.parameters.items() if name not in family.any_values}
+    if not any(map(is_numeric, others.values())):
+        return others
+    sizes = Shape(family.build, family.parameters, family.machine, plain=True).free_sizes
+    return {name: value for name, value in others.items() if name not in sizes}
+
+
+def _keeping(instance: Instance, values: dict[str, object]) -> Instance:
+    """Draws and scopes leave a parameter alone if it is given."""
+    added = [f"{name}={value_text(value)}" for name, value in values.items() if name not in instance.values]
+    return instance.given([*instance.assignments, *added], values | instance.values) if added else instance
+
+
+def _with_violations(proof: Proof, search: Verdict, fixed: Mapping[str, object], seconds: float) -> Proof:
+    """A violation at any size overrules a proof at some. As in `check`, a faulty step counts whatever is selected."""
+    rows = {claimed.verdict.name: claimed for claimed in proof.claimed}
+    for part in search.scopes:
+        # A scope may set a parameter that the user has not asked about.
+        if all(fixed.get(name, value) == value for name, value in part.scope.parameters.items()):
+            known = {name for name, claimed in rows.items() if claimed.outcome is Outcome.VIOLATED}
+            rows |= _violations(part, {*rows, *NO_FAULT} - known, seconds)
+    # The proof has the spec's own warnings already. The others are about the search, on which it does not rest.
+    notes = [Note(warning) for warning in search.warnings if warning not in proof.warnings]
+    return replace(proof, claimed=tuple(rows.values()), warnings=(*proof.warnings, *notes))
+
+
+def _violations(part: ScopeVerdict, names: Collection[str], seconds: float) -> dict[str, Claimed]:
+    coverage = part.verdict.coverage
+    parameters: dict[str, Any] = dict(part.scope.parameters)
+    search = Search(parameters, coverage.distinct_states, coverage.complete)
+    where = f" with {format_values(search.parameters)}" if search.parameters else ""
+    found = {}
+    for result in part.verdict.properties:
+        if result.outcome is Outcome.VIOLATED and result.name in names:
+            told = replace(result, how=f"violated after {in_steps(len(result.trace or ()))}{where}")
+            found[result.name] = Claimed(told, Method.EXPLORED, seconds=seconds, found_by=search)
+    return found
+
+
+def _liveness_command(instance: Instance, liveness: Sequence[str], search: Verdict | None) -> str:
+    """The `check` of every small value, if the draws have found such ranges."""
+    if search is not None and search.draws is not None and search.draws.small_ranges:
+        return command_for_ranges(instance, liveness, search.draws.small_ranges)
+    return command_for_draws(instance, liveness, _MORE_DRAWS)

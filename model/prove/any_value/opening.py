@@ -1,0 +1,178 @@
+"""Turns a layout into ground programs that stand for all its sets, and says in words which sets those are."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping, Sequence, Set
+from dataclasses import dataclass
+from typing import Any, TypeAlias
+
+from gangproof.runtime.deadline import Deadline
+from model.language import Machine
+from model.language.terms.open_values import names_in_term
+from model.language.terms.properties import NO_FAULT
+from model.language.terms.sizes import Term
+from model.parameters.budget import Budget
+from model.parameters.family.regions import Regions, negated
+from model.parameters.family.terms import term_text
+from model.parameters.points import Build, followers, sizes_of
+from model.parameters.ranges.box import UNBOUNDED, Box, Numbers, parameter_of
+from model.parameters.ranges.opening import open_or_narrow
+from model.parameters.ranges.program import NeedsValues, OpenProgram
+from model.parameters.tuples import items_of
+from model.prove.claims import Claim, claims
+from model.results.proof import AnySize, FixedSizes, OpenValue
+
+Values: TypeAlias = Mapping[str, int | tuple[int, ...]]
+
+
+@dataclass(frozen=True, slots=True)
+class Layout:
+    """The numeric parameters have these ``values``. Of the ``open`` ones, only the lengths of the tuples count."""
+
+    values: Values
+    open: tuple[str, ...]
+
+    @property
+    def fixed(self) -> Values:
+        """The parameters that are not open, such as sizes and maps."""
+        return {name: value for name, value in self.values.items() if name not in self.open}
+
+    def least_of(self, name: str) -> int:
+        """An open parameter begins at 0, or at its least item if that is negative, as in -1 for "no limit"."""
+        return min(0, *items_of(self.values[name]))
+
+    def box(self) -> Box:
+        """All its sets."""
+        ranges: dict[str, range | tuple[range, ...]] = {}
+        for name in self.open:
+            example = self.values[name]
+            values = range(self.least_of(name), UNBOUNDED)
+            ranges[name] = (values,) * len(example) if isinstance(example, tuple) else values
+        return Box.of(self.fixed, ranges, self.values)
+
+
+@dataclass(frozen=True, slots=True)
+class OpenLayout:
+    """Each set of ``layout`` that the spec accepts is in the region of one of the ``programs``."""
+
+    layout: Layout
+    programs: Sequence[OpenProgram]
+    may_require: Set[Hashable]
+    """The actions and properties that some set may not excuse, as in `Opened`."""
+
+    @property
+    def sorts(self) -> dict[str, int]:
+        """The number of elements of each sort."""
+        return sizes_of(self.programs[0].machine)
+
+    def regions(self, deadline: Deadline) -> Regions:
+        """For questions about the sets that the spec accepts."""
+        return Regions({number: values.start for number, values in self.layout.box().ranges.items()}, deadline)
+
+    def set_near(self, preferred: Mapping[str, int], deadline: Deadline) -> Numbers:
+        """An accepted set. As far as possible, each item of a parameter has its ``preferred`` value or its example."""
+        box = self.layout.box()
+        wanted = {number: preferred[parameter_of(number)] for number in box.ranges if parameter_of(number) in preferred}
+        for number, example in zip(box.ranges, box.centre, strict=True):
+            wanted.setdefault(number, example)
+        member = self.regions(deadline).member([program.region for program in self.programs], wanted)
+        return tuple(member[number] for number in box.ranges)
+
+
+def open_layout(build: Build, layout: Layout, properties: Sequence[str], budget: Budget) -> OpenLayout:
+    """Open ``layout`` for these ``properties``. Raises NeedsValues with a parameter that cannot be open."""
+    opened = open_or_narrow(build, layout.box(), budget, [*properties, *NO_FAULT])
+    for program in opened.programs[1:]:
+        first = opened.programs[0]
+        if sizes_of(program.machine) != sizes_of(first.machine):
+            differing = set(program.region) ^ set(first.region)
+            raise NeedsValues(frozenset().union(*map(names_in_term, differing)), "it changes the size of a sort")
+    return OpenLayout(layout, opened.programs, opened.may_require)
+
+
+def point_of(program: OpenProgram, numbers: Numbers) -> dict[str, Any]:
+    """The arguments for a plain build of one set."""
+    return {**program.box.given, **program.box.point(numbers)}
+
+
+def fault_claims(program: OpenProgram) -> list[str]:
+    """The names of the claims on which every proof rests: that no step is faulty, and nothing is undefined."""
+    return [*NO_FAULT, *(claim.name for claim in program.machine.properties if claim.is_generated)]
+
+
+def claims_to_prove(program: OpenProgram, properties: Sequence[str]) -> list[Claim]:
+    """Its `fault_claims`, and then those of ``properties`` that it has. Another path may declare other ones."""
+    provable = {claim.name: claim for claim in claims(program.program) if not claim.is_goal}
+    return [provable[name] for name in dict.fromkeys([*fault_claims(program), *properties]) if name in provable]
+
+
+def extent_of(covered: Sequence[OpenLayout], given: Machine, deadline: Deadline) -> AnySize:
+    """What a proof in each of the layouts ``covered`` shows about the spec of which ``given`` is one machine."""
+    shown = [opened for opened in covered if not any(_is_within(opened, other) for other in covered)]
+    first = shown[0]
+    always_open = [name for name in first.layout.open if all(name in opened.layout.open for opened in shown)]
+    at_sizes = [
+        FixedSizes(
+            sorts=opened.sorts,
+            fixed=opened.layout.fixed,
+            open=tuple(name for name in opened.layout.open if name not in always_open),
+        )
+        for opened in shown
+    ]
+    machines = [program.machine for opened in covered for program in opened.programs]
+    derived = [name for machine in machines for name in followers(given, machine, first.layout.values)]
+    values = tuple(_open_value(shown, name, deadline) for name in always_open)
+    return AnySize(
+        sorts=dict.fromkeys(first.sorts, ()),
+        fewer=(),
+        compared=0,
+        counters=0,
+        changes=0,
+        explored={},
+        values=values,
+        conditions=_conditions(covered[0], values, deadline),
+        derived=dict.fromkeys(derived),
+        at_sizes=tuple(at_sizes),
+    )
+
+
+def _is_within(narrow: OpenLayout, wide: OpenLayout) -> bool:
+    """Whether ``wide`` is the same layout with more parameters open."""
+    return narrow.layout.values == wide.layout.values and set(narrow.layout.open) < set(wide.layout.open)
+
+
+def _open_value(covered: Sequence[OpenLayout], name: str, deadline: Deadline) -> OpenValue:
+    """The bounds of the accepted values of ``name``, over all its items in all layouts."""
+    least: list[int] = []
+    greatest: list[int | None] = []
+    for opened in covered:
+        regions = opened.regions(deadline)
+        accepted = [program.region for program in opened.programs]
+        for number in (number for number in regions.floor if parameter_of(number) == name):
+            least.append(regions.least(accepted, number))
+            greatest.append(regions.most(accepted, number))
+    opened_from = max(opened.layout.least_of(name) for opened in covered)  # no layout says anything below its box
+    known = [value for value in greatest if value is not None]
+    return OpenValue(name, least=max(min(least), opened_from), most=max(known) if known == greatest else None)
+
+
+def _conditions(opened: OpenLayout, values: Sequence[OpenValue], deadline: Deadline) -> tuple[str, ...]:
+    """The comparisons that all accepting paths have made, apart from those which the bounds of ``values`` imply."""
+    regions = opened.regions(deadline)
+    bounds: list[Term] = []
+    for value in values:
+        for number in (number for number in regions.floor if parameter_of(number) == value.name):
+            bounds.append((">=", number, value.least))
+            bounds += [] if value.most is None else [("<=", number, value.most)]
+    first, *others = opened.programs
+    common = [comparison for comparison in first.region if all(comparison in other.region for other in others)]
+    telling = [comparison for comparison in common if regions.is_inhabited([tuple(bounds)], (negated(comparison),))]
+    return tuple(term_text(_without_zeros(comparison)) for comparison in telling)
+
+
+def _without_zeros(term: Term) -> Term:
+    """Python's ``sum`` begins with ``0 +``."""
+    if not isinstance(term, tuple):
+        return term
+    sign, left, right = term
+    return _without_zeros(right) if (sign, left) == ("+", 0) else (sign, _without_zeros(left), _without_zeros(right))

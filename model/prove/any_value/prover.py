@@ -1,0 +1,472 @@
+"""`prove_any_value`: proves the properties in the given layout, and then in further ones while work is left.
+
+The verdicts come from the given layout. A further one can add to what they cover, if everything is proved there again,
+or it can show a violation. If it does neither, the answer does not mention it as covered.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from model.explain.evidence import with_evidence
+from model.explore import Exploration
+from model.language import Machine, PropertyKind, SpecError
+from model.language.printing.helpers import premise_text
+from model.language.terms.properties import NO_FAULT
+from model.lowering.lower import EventKind
+from model.parameters.budget import Budget
+from model.parameters.points import Build, Point, built
+from model.parameters.ranges.program import NeedsValues, OpenProgram
+from model.parameters.smt.solving import Deadline, OutOfTime
+from model.parameters.smt.terms import Unreadable
+from model.prove.any_size.prover import claims_of
+from model.prove.any_value.cases import Case, never_claims, unless_always_trivial
+from model.prove.any_value.comparison import compare_at_large_values, compare_each_path
+from model.prove.any_value.induction import Attempt, attempt_induction
+from model.prove.any_value.opening import (
+    Layout,
+    OpenLayout,
+    Values,
+    claims_to_prove,
+    extent_of,
+    fault_claims,
+    open_layout,
+    point_of,
+)
+from model.prove.any_value.search.layouts import Layouts
+from model.prove.any_value.search.sampler import Sampler
+from model.prove.words import Words
+from model.results.extent import at_sizes_text
+from model.results.main_properties import why_unprovable
+from model.results.proof import AnySize, Blocked, Claimed, EarlyVerdict, Lemma, Method, Notice, Proof, Search
+from model.results.trace import in_steps, named_state
+from model.results.verdict import Outcome, PropertyVerdict
+from model.results.wording import format_values, listed
+
+_GIVEN_WORK: Final = 30.0
+"""For the induction in the given layout, in the units of a `Budget`. Most proofs take a tenth of it."""
+_SHARE_FOR_GUESSES: Final = 0.3
+"""Of that work. Lemmas that take longer are nearly always accidents of the samples."""
+_FURTHER_WORK: Final = 20.0
+"""For each further layout. The user has a verdict by then, and should not wait long for a wider one."""
+_MOST_BEFORE_FURTHER: Final = 12.0
+"""A further layout costs several times as much as the given one, so it is hopeless if that has cost more than this."""
+_MOST_FOR_ALL_PATHS: Final = 2
+"""The work for a layout is for each of its programs, and all together get this many times as much."""
+_CASES_WORK: Final = 5.0
+_FIRST_STATES: Final = 100_000
+"""For a plain search, such as that at the given values, which comes before any proof."""
+_CONFIRMING_STATES: Final = 2_000_000
+"""The sampler follows only some runs, so the plain search may need far more states to reach the same fault."""
+
+_LIVENESS: Final = frozenset(kind.value for kind in PropertyKind if kind.is_liveness)
+NEEDS_CHECK: Final = "with in_order, then() or local(), only `check` decides liveness"
+
+
+@dataclass(frozen=True, slots=True)
+class Question:
+    """Do the ``properties`` of ``build``, or all its safety properties, hold for every value of ``numbers``?
+
+    ``build`` takes the numeric parameters, and gives ``machine`` at ``values``. If the numbers are not ``required``,
+    one that cannot be open stays fixed.
+    """
+
+    build: Build
+    values: Values
+    machine: Machine
+    properties: Sequence[str]
+    numbers: Collection[str]
+    are_required: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Decided:
+    """What induction has shown in one layout: an attempt and a sampler for each program."""
+
+    opened: OpenLayout
+    attempts: Sequence[Attempt]
+    samplers: Sequence[Sampler]
+    proved: Sequence[str]
+    """The properties that hold in all its sets."""
+
+
+@dataclass(frozen=True, slots=True)
+class Proofs:
+    """The `Subject` of the answer, from which a certificate is made. Each layout has proofs of the same properties."""
+
+    build: Build
+    machine: Machine
+    covered: Sequence[Decided]
+    covers: AnySize
+
+    def extent(self) -> AnySize:
+        """The sizes and values that the proofs cover."""
+        return self.covers
+
+
+def prove_any_value(question: Question, deadline: Deadline, tell: Callable[[str], None], effort: int = 1) -> Proof:
+    """Answer ``question``. ``effort`` multiplies the work. At ``deadline``, the answer has what is known by then."""
+    return _Prover(question, Budget(deadline, tell), effort).prove()
+
+
+@dataclass(slots=True)
+class _Occurrences:
+    """What is known about the cases of the actions and premises."""
+
+    seen: set[Case] = field(default_factory=set)
+    seen_without_zeros: set[Case] = field(default_factory=set)
+    never: set[Case] = field(default_factory=set)
+    """Proved for the given layout."""
+
+    def add(self, decided: Decided) -> None:
+        for program, sampler in zip(decided.opened.programs, decided.samplers, strict=True):
+            for case, claim in never_claims(program).items():
+                for numbers in sampler.hits.get(claim.name, ()):
+                    self.seen.add(case)
+                    if not sampler.new_zeros(numbers):
+                        self.seen_without_zeros.add(case)
+
+    def add_plain(self, explored: Exploration) -> None:
+        premises = [event for event in explored.program.events if event.kind is EventKind.PREMISE]
+        cases = [Case(event.name, event) for event in premises if explored.has_occurred(event)]
+        cases += map(Case, explored.verdict.coverage.fired)
+        self.seen.update(cases)
+        self.seen_without_zeros.update(cases)
+
+
+class _Prover:
+    def __init__(self, question: Question, budget: Budget, effort: int) -> None:
+        self._question: Final = question
+        self._budget: Final = budget
+        self._effort: Final = effort
+        self._kinds: Final = claims_of(question.machine, question.properties)
+        """The rows of the answer."""
+        self._safety: Final = [name for name, kind in self._kinds.items() if kind not in _LIVENESS]
+        self._violated: Final[dict[str, Claimed]] = {}
+        self._unknown: Final[dict[str, Claimed]] = {}
+        self._covered: Final[list[Decided]] = []
+        self._occurrences: Final = _Occurrences()
+        self._why_fixed: Final[dict[str, str]] = {}
+        self._warnings: Final = dict.fromkeys(question.machine.warnings)
+
+    # ---- the phases
+
+    def prove(self) -> Proof:
+        why = "no proof was tried"
+        try:
+            if (explored := self._check_plainly(self._question.values, _FIRST_STATES)) is not None:
+                self._occurrences.add_plain(explored)
+            if self._is_worth_proving():
+                self._prove_in_layouts()
+        except Unreadable as obstacle:
+            self._budget.tell(Notice(f"nothing can be proved: {obstacle}"))
+            why = str(obstacle)
+        except OutOfTime as out:
+            why = str(out)
+        return self._answer(why)
+
+    def _is_worth_proving(self) -> bool:
+        generated = [claim.name for claim in self._question.machine.properties if claim.is_generated]
+        if not self._violated.keys().isdisjoint([*NO_FAULT, *generated]):
+            return False
+        return any(name not in self._violated and name not in generated for name in self._safety)
+
+    def _prove_in_layouts(self) -> None:
+        question, budget = self._question, self._budget
+        layouts = Layouts(question.build, question.values, question.machine, budget)
+        given = self._open_given(layouts)
+        decided = self._decide(given, self._safety, needs_all=False)
+        is_cheap = budget.spent <= _MOST_BEFORE_FURTHER * self._effort
+        self._explain_failures(decided)
+        if not decided.proved:
+            return
+        budget.tell("comparing the open spec with ordinary ones")
+        for machine in compare_each_path(question.build, given, budget, question.machine):
+            self._warnings.update(dict.fromkeys(machine.warnings))
+        compare_at_large_values(question.build, given, budget)
+        self._decide_cases(decided)
+        self._covered.append(decided)
+        for name in decided.proved:
+            if name not in fault_claims(given.programs[0]):
+                budget.tell(EarlyVerdict(f"{name}: holds for every value, at the given sizes"))
+        if is_cheap:
+            self._widen(layouts.larger(given), decided.proved)
+            self._widen(layouts.with_open_maps(given.layout, question.numbers), decided.proved)
+
+    def _open_given(self, layouts: Layouts) -> OpenLayout:
+        """Open as many of the numbers as possible. Raises Unreadable if that is none, or not a required one."""
+        question = self._question
+        cycle = why_unprovable(question.machine) or "the spec needs a fixed size"
+        if not question.numbers or (question.are_required and not layouts.sizes.keys().isdisjoint(question.numbers)):
+            raise Unreadable(cycle)
+        self._why_fixed.update((sort.__name__, cycle) for sort in question.machine.sorts)
+        wanted = set(question.numbers)
+        while True:
+            layout = layouts.given(wanted, with_maps=question.are_required)
+            if not layout.open:
+                reasons = [f"{name}: {self._why_fixed[name]}" for name in question.numbers if name in self._why_fixed]
+                raise Unreadable("; ".join([f"{cycle}, and no other number can be left open", *reasons]))
+            self._budget.tell(f"opening {', '.join(layout.open)}")
+            try:
+                opened = open_layout(question.build, layout, self._safety, self._budget)
+            except NeedsValues as needs:
+                (name,) = needs.parameters
+                self._why_fixed[name] = needs.advice or "the spec needs its value"
+                if question.are_required:
+                    raise Unreadable(f"{name} cannot be left open: {self._why_fixed[name]}") from None
+                wanted.remove(name)
+                continue
+            if not opened.programs:
+                raise Unreadable("the spec rejects the stand-ins for its parameters; it may be testing their type")
+            return opened
+
+    def _widen(self, candidates: Iterable[Layout], proved: Sequence[str]) -> None:
+        """Try the first of ``candidates`` that the spec accepts. After a violation, a wider proof is of little use."""
+        if self._violated:
+            return
+        for layout in candidates:
+            try:
+                opened = open_layout(self._question.build, layout, self._safety, self._budget)
+            except NeedsValues:
+                continue
+            if not opened.programs:
+                continue
+            decided = self._decide(opened, proved, needs_all=True)
+            if decided.proved == proved:
+                with contextlib.suppress(Unreadable):
+                    compare_each_path(self._question.build, opened, self._budget)
+                    self._occurrences.add(decided)
+                    self._covered.append(decided)
+            return
+
+    # ---- one layout
+
+    def _decide(self, opened: OpenLayout, names: Sequence[str], *, needs_all: bool) -> Decided:
+        """Try to prove ``names``, or with ``needs_all`` stop at the first failure.
+
+        The samples may show a violation of any selected property.
+        """
+        budget = self._budget
+        sizes = listed([f"{count} {sort}" for sort, count in opened.sorts.items()])
+        budget.tell(f"proving for every {listed(opened.layout.open)}" + (sizes and f", with {sizes}"))
+        work = self._effort * (_FURTHER_WORK if needs_all else _GIVEN_WORK)
+        attempts: list[Attempt] = []
+        samplers = []
+        proved = list(names)
+        with budget.limited_to(_MOST_FOR_ALL_PATHS * work):
+            for program in opened.programs:
+                watched = [*claims_to_prove(program, self._safety), *never_claims(program).values()]
+                sampler = Sampler(program, watched, budget)
+                samplers.append(sampler)
+                with budget.limited_to(work):
+                    sampler.explore_random_sets()
+                    self._confirm(program, sampler)
+                    proved = [name for name in proved if name not in self._violated]
+                    if needs_all and proved != names:
+                        break
+                    claims = claims_to_prove(program, proved)
+                    share = 1.0 if needs_all else _SHARE_FOR_GUESSES
+                    attempts.append(attempt_induction(program, claims, sampler, budget, share))
+                self._confirm(program, sampler)
+                proved = [name for name in proved if name not in self._violated]
+                proved = _proved_in_all(opened.programs[: len(attempts)], attempts, proved)
+                if needs_all and proved != names:
+                    break
+        return Decided(opened, attempts, samplers, proved)
+
+    def _confirm(self, program: OpenProgram, sampler: Sampler) -> None:
+        """Have a plain build confirm each violation that the samples have."""
+        for claim in claims_to_prove(program, self._safety):
+            if claim.name in sampler.hits and claim.name not in self._violated:
+                point = point_of(program, sampler.witness(claim.name))
+                explored = self._check_plainly(point, _FIRST_STATES)
+                if claim.name not in self._violated and explored is not None and not explored.search.complete:
+                    self._check_plainly(point, _CONFIRMING_STATES)
+                if claim.name not in self._violated:
+                    where = format_values(point)
+                    self._give_up(claim.name, f"it seems to be violated at {where}, but `check` did not confirm that")
+                    del sampler.hits[claim.name]
+
+    def _check_plainly(self, point: Point, most_states: int) -> Exploration | None:
+        """Search the plain machine at ``point``, and keep its violations."""
+        budget, deadline = self._budget, self._budget.deadline
+        deadline.check()
+        machine = built(self._question.build, point)
+        if machine is None:
+            return None
+        selected = self._kinds.keys() - self._violated.keys()
+        searched = machine.without_slips()
+        searched.properties = [claim for claim in machine.properties if claim.name in selected or claim.is_generated]
+        budget.tell(f"exploring {format_values(point)}")
+        try:
+            explored = Exploration(searched, max_states=most_states, time_limit=deadline.left, stop=deadline.stop)
+        except SpecError:  # it is too large for the explorer, or has no initial state
+            return None
+        coverage = explored.verdict.coverage
+        changed = {name: value for name, value in point.items() if value != self._question.values[name]}
+        search = Search(changed, coverage.distinct_states, coverage.complete)
+        generated = [claim.name for claim in machine.properties if claim.is_generated]
+        for verdict in explored.verdict.properties:
+            counts = verdict.name in (*self._kinds, *NO_FAULT, *generated)  # as in `check`, a faulty step always does
+            if verdict.outcome is Outcome.VIOLATED and counts and verdict.name not in self._violated:
+                how = f"violated after {in_steps(len(verdict.trace or ()))}"
+                how += f" with {format_values(changed)}" if changed else ""
+                (told,) = with_evidence(machine, [replace(verdict, how=how)])
+                self._violated[verdict.name] = Claimed(told, Method.EXPLORED, seconds=deadline.spent, found_by=search)
+                budget.tell(EarlyVerdict(f"{verdict.name}: VIOLATED"))
+        return explored
+
+    def _decide_cases(self, decided: Decided) -> None:
+        """Try to prove that the cases which no sample has never occur. A failed proof may lead to one that does."""
+        occurrences = self._occurrences
+        occurrences.add(decided)
+        unseen = [case for case in _required_cases(decided.opened) if case not in occurrences.seen]
+        if not unseen:
+            return
+        self._budget.tell(f"looking for a case of {listed(list(dict.fromkeys(case.owner for case in unseen)))}")
+        never = set(unseen)
+        for program, sampler in zip(decided.opened.programs, decided.samplers, strict=True):
+            claims = {case: claim for case, claim in never_claims(program).items() if case in unseen}
+            with self._budget.limited_to(_CASES_WORK * self._effort):
+                attempt = attempt_induction(program, list(claims.values()), sampler, self._budget)
+            never -= {case for case, claim in claims.items() if claim.name not in attempt.proved}
+        self._budget.deadline.check()  # whether a proof is vacuous must not depend on the time that is left
+        occurrences.never = never
+        occurrences.add(decided)
+
+    # ---- the answer
+
+    def _give_up(self, name: str, why: str, blocked: Blocked | None = None) -> None:
+        verdict = PropertyVerdict(name, self._kinds.get(name, ""), Outcome.UNKNOWN, why)
+        self._unknown.setdefault(name, Claimed(verdict, blocked=blocked, seconds=self._budget.deadline.spent))
+
+    def _explain_failures(self, decided: Decided) -> None:
+        """Say for each unproved property what is missing, with a counterexample to induction if there is one."""
+        if not decided.proved:
+            self._budget.deadline.check()
+        for name in (name for name in self._safety if name not in decided.proved):
+            for program, attempt in zip(decided.opened.programs, decided.attempts, strict=True):
+                needed = [claim.name for claim in claims_to_prove(program, [name])]
+                if missing := [other for other in needed if other not in attempt.proved]:
+                    failed = name if name in missing else missing[0]
+                    why = "found no lemmas that make it inductive" if failed == name else f"needs a proof of {failed}"
+                    state = attempt.blocked.get(failed)
+                    if state is None and failed == name:
+                        why += "; the search reached its limit of work, which --effort raises"
+                    needs = None if failed == name else failed
+                    self._give_up(name, why, None if state is None else self._blocked(program, state, needs))
+            self._give_up(name, "its proof needs another property, which is not proved for all values")
+
+    def _blocked(self, program: OpenProgram, state: Sequence[int], needed: str | None) -> Blocked:
+        numbers = tuple(state[-len(program.cells) :])
+        point = point_of(program, numbers)
+        changed = {name: value for name, value in point.items() if value != self._question.values[name]}
+        cells = list(named_state(program.machine, state).items())[: -len(numbers)]
+        return Blocked(1, dict(cells), None, needed=needed, parameters=changed)
+
+    def _answer(self, why_open: str) -> Proof:
+        question, covered = self._question, self._covered
+        proofs = None
+        if covered:
+            # This takes milliseconds, and an expired limit must not lose the proofs.
+            extent = extent_of([decided.opened for decided in covered], question.machine, Deadline(None))
+            proofs = Proofs(question.build, question.machine, covered, extent)
+        rows = dict(self._violated)
+        for name, kind in self._kinds.items():
+            if name in rows:
+                continue
+            if proofs is not None and name in covered[0].proved:
+                rows[name] = self._holding(name, proofs)
+            else:
+                self._give_up(name, NEEDS_CHECK if kind in _LIVENESS else why_open)
+                rows[name] = self._unknown[name]
+        proof = Proof(
+            spec=question.machine.name,
+            parameters=question.machine.parameters,
+            claimed=tuple(rows[name] for name in dict.fromkeys([*self._kinds, *rows])),
+            left_out=(),
+            length=-1,  # no bounded search has run
+            seconds=self._budget.deadline.spent,
+            any_size=None if proofs is None else proofs.covers,
+            warnings=tuple(self._warnings),
+            proved_built_in=NO_FAULT if covered else (),
+            subject=proofs,
+            why_fixed=self._why_fixed if covered else {},
+        )
+        return self._with_missing_cases(proof) if proof.outcome in (Outcome.HOLDS, Outcome.VACUOUS) else proof
+
+    def _holding(self, name: str, proofs: Proofs) -> Claimed:
+        given, machine = proofs.covered[0], self._question.machine
+        lemmas: dict[str, Lemma] = {}
+        helpers: set[str] = set()
+        for program, attempt in zip(given.opened.programs, given.attempts, strict=True):
+            if name in attempt.proved:
+                helpers |= attempt.proved[name].helped_by
+                for lemma in attempt.proved[name].lemmas:
+                    text = Words(program.machine).lemma(lemma.clauses, lemma.schema).replace("value of ", "")
+                    lemmas[text] = Lemma(text, lemma.atoms)
+        # A row is also read without the headline, so it names the sizes.
+        how = ", ".join(filter(None, ["inductive for every value", at_sizes_text(proofs.covers)]))
+        verdict = PropertyVerdict(name, self._kinds[name], Outcome.HOLDS, how)
+        verdict = unless_always_trivial(verdict, machine, [decided.opened for decided in proofs.covered])
+        for case in _required_cases(given.opened):
+            is_never = case in self._occurrences.never and case not in self._occurrences.seen
+            if is_never and case.premise is not None and case.owner == name:
+                owner = next(program.machine for program in given.opened.programs if case in never_claims(program))
+                claim = next(claim for claim in owner.properties if claim.name == name)
+                premise = premise_text(owner, claim.premises[case.premise.premise])
+                verdict = replace(verdict, outcome=Outcome.VACUOUS, how=f"premise never true: {premise}; {how}")
+        return Claimed(
+            verdict,
+            method=Method.ANY_VALUE,
+            k=1,
+            lemmas=tuple(lemmas.values()),
+            helped_by=tuple(sorted(helpers)),
+            seconds=self._budget.deadline.spent,
+        )
+
+    def _with_missing_cases(self, proof: Proof) -> Proof:
+        occurrences = self._occurrences
+        required = _required_cases(self._covered[0].opened)
+        actions = [case for case in required if case.premise is None]
+        unseen = [case for case in required if case not in occurrences.seen]
+        only_with_zeros = occurrences.seen - occurrences.seen_without_zeros
+        return replace(
+            proof,
+            never_fired=tuple(case.owner for case in actions if case in unseen and case in occurrences.never),
+            not_seen_to_fire=tuple(case.owner for case in actions if case in unseen),
+            without_case=tuple(dict.fromkeys(case.owner for case in unseen if case not in actions)),
+            fired_only_with_zeros=tuple(case.owner for case in actions if case in only_with_zeros),
+        )
+
+
+def _required_cases(opened: OpenLayout) -> list[Case]:
+    """The cases that the spec does not excuse in all sets."""
+    cases = dict.fromkeys(case for program in opened.programs for case in never_claims(program))
+    return [case for case in cases if case.key in opened.may_require]
+
+
+def _proved_in_all(programs: Sequence[OpenProgram], attempts: Sequence[Attempt], names: Sequence[str]) -> list[str]:
+    """Those of ``names`` that are proved in each program that has them, if no program can take a faulty step.
+
+    A proof may also rest on another property. That must be in the result too, so that a certificate can claim it.
+    """
+    pairs = list(zip(programs, attempts, strict=True))
+    if any(name not in attempt.proved for program, attempt in pairs for name in fault_claims(program)):
+        return []
+
+    def is_proved(name: str, among: Collection[str]) -> bool:
+        for program, attempt in pairs:
+            allowed = {*among, *fault_claims(program)}
+            for claim in claims_to_prove(program, [name]):
+                if claim.name not in attempt.proved or not attempt.proved[claim.name].helped_by <= allowed:
+                    return False
+        return True
+
+    proved = list(names)
+    while failing := [name for name in proved if not is_proved(name, proved)]:
+        proved = [name for name in proved if name not in failing]
+    return proved
