@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
 import gangproof
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.options import (
+    Count,
     Seconds,
     cluster_input,
     gang_seed_option,
@@ -21,6 +23,9 @@ from gangproof.commands.options import (
 )
 from gangproof.commands.terminal import print_result
 from gangproof.output.text import paragraph
+
+if TYPE_CHECKING:
+    from gangproof.review.build import Review
 
 
 @click.command("review")
@@ -45,6 +50,18 @@ from gangproof.output.text import paragraph
     help="With --fixes: first look for a way to start this gang, even if it only has to wait; may be repeated.",
 )
 @click.option("--skip-waiting", is_flag=True, help="With --fixes: leave out the gangs that only have to wait.")
+@click.option(
+    "--draws",
+    type=Count(0),
+    help="Test the configuration with N drawn workloads.  [default: 100 if the input has no gangs]",
+)
+@click.option("--seed", type=Count(0), default=0, show_default=True, help="Seed of the drawn workloads.")
+@click.option(
+    "--workload",
+    metavar="DIR",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="Write the drawn workload that breaks the configuration into this new or empty directory.",
+)
 @system_option
 @single_option(
     "--policy", metavar="NAME", help="Policy to compare with the optimum.  [default: the cluster's scheduler]"
@@ -63,7 +80,7 @@ from gangproof.output.text import paragraph
     type=Seconds(),
     default=60.0,
     show_default=True,
-    help="Seconds for the solver, and for the search for fixes.",
+    help="Seconds for the solver, for the search for fixes, and for the drawn workloads.",
 )
 @click.option(
     "--check-time-limit",
@@ -91,6 +108,8 @@ def command(
 
     Verification asks whether gangs can deadlock, run below their minimum or never start, and whether quotas hold.
 
+    If the input has no gangs, the review draws workloads, and looks for one that breaks the configuration.
+
     Two paths that are each a whole input are compared as BEFORE and AFTER. With --fail-on-regression, --junit and
     --sarif report each regression.
 
@@ -106,12 +125,23 @@ def command(
     review, changed = result.review, result.changes
     print_result(result, as_json, verbose=verbose)
     if not as_json:
-        hint = " No fix is proposed." if fixes else ""
-        if fixes and review.fixes and (review.placed.plan or any(each.offered for each in review.fixes.problems)):
-            hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
-        click.echo(paragraph(f"The page is in {output}{'' if verbose else '; --verbose has details'}.{hint}"))
+        page = f"The page is in {output}{'' if verbose else '; --verbose has details'}."
+        click.echo(paragraph(" ".join([page, *_other_files(review, fixes, options["workload"])])))
     if changed and reports:
         from gangproof.commands.ci.suites import of_changes
 
         reports.write(lambda: of_changes(changed))
     return result.exit_status
+
+
+def _other_files(review: Review, fixes: Path | None, workload: Path | None) -> Iterator[str]:
+    breaking = review.draws.breaking if review.draws else None
+    if breaking:
+        yield f"The workload is in {workload}." if workload else "To get the workload's manifests, add --workload DIR."
+    if fixes and review.fixes:
+        if review.placed.plan or any(problem.offered for problem in review.fixes.problems):
+            yield f"{fixes / 'README.txt'} lists all fixes and how to apply them."
+        elif not (breaking and breaking.settings.found):
+            yield "No fix is proposed."
+        if breaking and breaking.settings.found:
+            yield f"The setting is in {fixes}."

@@ -89,6 +89,11 @@ def to_page(title: str, blocks: Sequence[Block], *, script: str = "") -> str:
 """
 
 
+def to_page_part(blocks: Iterable[Block]) -> str:
+    """Return the blocks for a page that has its own template and styles."""
+    return _blocks(_with_all_rows(suited(blocks, Medium.PAGE)))
+
+
 def _with_all_rows(blocks: Iterable[Block]) -> Iterator[Block]:
     """Fold the later rows of long tables away. The reader of a page has no other way to see them."""
     for block in blocks:

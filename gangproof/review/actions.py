@@ -65,7 +65,7 @@ def actions(review: Review) -> Iterator[Action]:
     cluster = review.subject.question if isinstance(review.subject.question, Cluster) else review.placed.cluster
     costs = _Costs(cluster)
     # A gang that an earlier kind of problem covers is not listed again.
-    found = list(_violated_checks(review, costs, problems))
+    found = list(_violated_checks(review, problems))
     found += _blocked_gangs(review, costs, problems, covered=_gangs_of(found))
     found += _loops(review, covered=_gangs_of(found))
     found += _gangs_at_risk(review, covered=_gangs_of(found))
@@ -82,11 +82,11 @@ def _urgency(action: Action) -> tuple[bool, int]:
     return is_idle_now, action.idle
 
 
-def _violated_checks(review: Review, costs: _Costs, problems: Mapping[Question | str, Problem]) -> Iterator[Action]:
+def _violated_checks(review: Review, problems: Mapping[Question | str, Problem]) -> Iterator[Action]:
     for number, check in enumerate(review.checks, 1):
-        if not check.result.violations or check.repeats(review.checks[: number - 1]):
+        if not check.result.violations or check.repeats(review.checks[: number - 1]) is not None:
             continue
-        question = check.result.question
+        question, costs = check.result.question, _Costs(check.cluster)
         violation = check.result.violations[0]
         never_starts = question is Question.NEVER_STARTS
         if question is Question.QUOTA:

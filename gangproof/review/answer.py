@@ -12,7 +12,10 @@ from gangproof.output.document import (
     Block,
     Details,
     Headline,
+    Hint,
     Lines,
+    Medium,
+    Only,
     Section,
     Status,
     Table,
@@ -23,12 +26,13 @@ from gangproof.review.build import PROBLEM_CAVEATS, Review
 from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_words
 from gangproof.review.details import details, first_lines
 from gangproof.review.difference import Changes
+from gangproof.review.draws.answer import coverage_blocks, draws_headline, setting_blocks, workload_blocks
 from gangproof.review.effects import doubt_list, effect_list
 from gangproof.review.fixes.report import describe, fix_lines
 from gangproof.review.loops import loops_clause
-from gangproof.review.problems import Problem, open_questions, remedies
+from gangproof.review.problems import Problem, is_drawn, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
-from gangproof.review.summary import headline, placement_summary
+from gangproof.review.summary import cluster_in_words, headline, placement_summary
 from reference.cluster import Cluster
 from reference.errors import one_line, series
 
@@ -39,6 +43,9 @@ _MAX_LINES: Final = 45
 """The command adds the release and the name of the page."""
 _MAX_PROBLEMS: Final = 5
 _MAX_NOTES: Final = 3
+_SEARCH_FOR_FIXES: Final = Hint(
+    command="To search for fixes, add --fixes DIR", python='To search for fixes, pass fixes="DIR"'
+)
 
 
 def review_document(result: Reviewed, *, verbose: bool = False, with_fixes: bool = False) -> Iterator[Block]:
@@ -46,10 +53,10 @@ def review_document(result: Reviewed, *, verbose: bool = False, with_fixes: bool
     review, changes = result.review, result.changes
     if changes:
         yield _differences(changes, verbose)
-    if not changes or verbose or with_fixes or review.fixes:
+    if not changes or verbose or with_fixes or review.fixes or (changes.regressions and review.workload):
         yield from _whole(review) if verbose else _fitted(result)
-    elif changes.regressions and isinstance(review.subject.question, Cluster):
-        yield "To search for fixes, add --fixes DIR."
+    elif changes.regressions and isinstance(review.subject.question, Cluster) and review.subject.has_gangs:
+        yield _SEARCH_FOR_FIXES
     question = review.subject.question
     yield validation_line(isinstance(question, Cluster) and question.has_unapplied_manifests)
     yield release_line(review.subject.release)
@@ -61,7 +68,17 @@ def _differences(changes: Changes, verbose: bool) -> Lines:
     if changes.after.loops:
         count += f" (afterwards, {loops_clause(changes.after.loops)})"
     settings = first_lines([f"- {setting.name}: {setting.before} -> {setting.after}" for setting in changes.settings])
-    return Lines([Headline(count), settings, effect_list(changes, verbose=verbose), doubt_list(changes)])
+    rows = [(setting.name, setting.before, setting.after) for setting in changes.settings]
+    in_comment = Only(Medium.COMMENT, [Table(("setting", "before", "after"), rows, may_be_cut=True)])
+    return Lines(
+        [
+            Headline(count),
+            Only(~Medium.COMMENT, [settings]),
+            in_comment,
+            effect_list(changes, verbose=verbose),
+            doubt_list(changes),
+        ]
+    )
 
 
 def _whole(review: Review) -> Iterator[Block]:
@@ -81,69 +98,94 @@ def _fitted(result: Reviewed) -> Iterator[Block]:
 def _short(
     review: Review, found: Sequence[Problem], count: int, notes: int, *, verbose: bool = False
 ) -> Iterator[Block]:
-    yield Headline(headline(review, len(found)))
+    draws = review.draws
+    breaking = draws.breaking if draws else None
+    own = [problem for problem in found if not is_drawn(problem, review)]
+    is_about_input = draws is None or review.subject.has_gangs or bool(own)
+    if is_about_input:
+        yield Headline(headline(review, len(found)))
+    if draws:
+        yield draws_headline(draws)
+    if breaking:
+        yield from workload_blocks(breaking)
     yield Lines(list(_problems(found, count)))
     questions = open_questions(review, found)[: None if verbose else max(count - len(found), 0)]
     yield Lines([_problem(question) for question in questions])
-    yield _lines(_fixes(review, found, count, verbose))
+    if is_about_input:
+        yield Only(Medium.TERMINAL, [_lines(_fixes(review, found, count, verbose, Medium.TERMINAL))])
+        yield Only(~Medium.TERMINAL, [_lines(_fixes(review, found, count, verbose=True, medium=Medium.COMMENT))])
+    if breaking:
+        yield from setting_blocks(breaking.settings, verbose=verbose)
     yield Lines(list(_verdicts(review, found)))
-    finding = review.placed.finding
-    loss = list(finding.blocks()) if finding.lost else []
-    yield Lines([_lines(_outlooks(review)), *loss, one_line(placement_summary(review))])
+    if draws:
+        yield from coverage_blocks(draws, cluster_in_words(review), verbose=verbose)
+    if review.subject.has_gangs:
+        finding = review.placed.finding
+        loss = list(finding.blocks()) if finding.lost else []
+        yield Lines([_lines(_outlooks(review)), *loss, one_line(placement_summary(review))])
     yield _lines(_notes(review, notes))
 
 
-def _lines(texts: Iterable[str]) -> Lines:
-    return Lines(list(map(one_line, texts)))
+def _lines(texts: Iterable[str | Hint]) -> Lines:
+    return Lines([one_line(text) if isinstance(text, str) else text for text in texts])
+
+
+def _more(count: int, noun: str) -> Hint:
+    return Hint(f"... and {counted(count, f'more {noun}')}", command="--verbose lists all")
 
 
 def _problems(found: Sequence[Problem], count: int) -> Iterator[Block]:
     for number, problem in enumerate(found[:count], 1):
         yield _problem(problem, f"{number}. ")
     if rest := len(found[count:]):
-        yield f"... and {counted(rest, 'more problem')}; --verbose lists all"
+        yield _more(rest, "problem")
 
 
 def _problem(problem: Problem, number: str = "") -> Section:
     return Section(one_line(f"{number}{problem.title}."), [one_line(" ".join(problem.why))])
 
 
-def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool) -> Iterator[str]:
-    known = remedies(found, review.fixes)
+def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool, medium: Medium) -> Iterator[str | Hint]:
+    known = remedies(found, review.fixes, medium)
     for each in (each for each in known if each.numbers[0] <= count):
         yield f"{each.label}: {describe(each.fixes[0], verbose=verbose) if each.fixes else each.why_none}"
-    yield from _other_fixes(review, found, verbose)
+    yield from _other_fixes(review, found, verbose, medium)
     yield from review.fixes.untried if review.fixes else ()
     if not found and any(row.diagnosis and row.diagnosis.likely for row in review.waiting):
-        yield "To see why each gang waits, run gangproof explain-pending."
-    if all(each.is_loop for each in found) or known or not isinstance(review.subject.question, Cluster):
+        why = "To see why each gang waits"
+        yield Hint(command=f"{why}, run gangproof explain-pending", python=f"{why}, call explain_pending")
+    needs_no_fix = all(problem.is_loop or is_drawn(problem, review) for problem in found)
+    if needs_no_fix or known or not isinstance(review.subject.question, Cluster):
         return
     if review.fixes is None or review.fixes.is_quick:
-        yield "To search for fixes, add --fixes DIR."
+        yield _SEARCH_FOR_FIXES
     elif not review.fixes.problems and any(each.questions for each in found):
         yield "To get a fix, review manifests or a snapshot: this input cannot be patched."
 
 
-def _other_fixes(review: Review, found: Sequence[Problem], verbose: bool) -> Iterator[str]:
+def _other_fixes(review: Review, found: Sequence[Problem], verbose: bool, medium: Medium) -> Iterator[str]:
     """Yield the fixes for gangs that have no problem: those that the user has named, or that are held on purpose."""
     if review.fixes is None:
         return
     covered = {gang for each in found for gang in each.gangs}
     others = [e for e in review.fixes.problems if not (e.question or e.name in covered)]
-    yield from fix_lines(review.fixes, others, verbose=verbose)
+    yield from fix_lines(review.fixes, others, verbose=verbose, medium=medium)
 
 
-def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[Table]:
+def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[Block]:
     """The findings of lint are no verdict, so they have a table of their own, aligned with the first."""
     rows = [
-        (result.question.title, Status(result.verdict.name.replace("_", " ")), one_line(_remark(result, found)))
-        for result in (*(check.result for check in review.checks), *review.not_checked)
+        (check.title, Status(check.word.upper()), one_line(_remark(check.result, found))) for check in review.checks
     ]
-    yield Table((), rows)
+    rows += [(result.question.title, Status("NOT CHECKED"), one_line(result.summary)) for result in review.not_checked]
+    yield Only(~Medium.COMMENT, [Table((), rows)])
+    yield Only(Medium.COMMENT, [Table(("check", "verdict", "remark"), rows)])
     if findings := review.subject.findings:
         rules = ", ".join(dict.fromkeys(finding.rule.value for finding in findings))
         label = "lint".ljust(max(len(question.title) for question in Question))
-        yield Table((), [(label, f"{counted(len(findings), 'finding')}: {rules}; see gangproof lint")])
+        count = f"{counted(len(findings), 'finding')}: {rules}"
+        yield Only(Medium.TERMINAL, [Table((), [(label, f"{count}; see gangproof lint")])])
+        yield Only(~Medium.TERMINAL, [f"Lint has {count}."])
 
 
 def _remark(result: Result, found: Sequence[Problem]) -> str:
@@ -181,15 +223,15 @@ def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
     said = [check.result.summary for check in review.checks if check.result.verdict is Verdict.UNKNOWN]
     unsure = [each for each in pending if each.outlook is Outlook.UNKNOWN and each.message and not each.likely]
     if unsure and not any(unsure[0].message in text for text in said):
-        more = f" (--json has {len(unsure) - 1:,} more)" if unsure[1:] else ""
+        more = f" (it has messages for {len(unsure) - 1:,} more)" if unsure[1:] else ""
         yield f"The cluster reports for {unsure[0].gang}: {unsure[0].message}{more}"
 
 
-def _notes(review: Review, count: int) -> Iterator[str]:
+def _notes(review: Review, count: int) -> Iterator[str | Hint]:
     """With a ``count`` of 0, the details follow and have them all."""
     caveats = [each for each in review.caveats if each.code not in PROBLEM_CAVEATS and each.text not in review.cautions]
     notes = [f"caution: {each}" for each in review.cautions] + caveat_lines(doubts_first(caveats))
     notes += [f"advisory for {each}" for each in review.advisories]
     yield from notes[:count]
     if count and notes[count:]:
-        yield f"... and {counted(len(notes) - count, 'more caveat')}; --verbose lists all"
+        yield _more(len(notes) - count, "caveat")

@@ -13,15 +13,24 @@ from gangproof.inputs.loading import RAY, check_system, paths_of, policy_name
 from gangproof.inputs.setups import without_config
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import one_setting, setting_text
-from gangproof.review.build import Budget, build, with_fixes
+from gangproof.review.build import Budget, Review, build, with_fixes
 from gangproof.review.difference import compare_reviews
+from gangproof.review.draws.answer import write_setting
+from gangproof.review.draws.results import TriedSetting
 from gangproof.review.fixes.report import write_fixes
 from gangproof.review.page import render
 from gangproof.review.result import Reviewed
 from gangproof.review.subject import Subject, read, read_one_or_two
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import FileError, UsageError
-from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_text
+from gangproof.runtime.files import (
+    OutputKind,
+    check_empty_directory,
+    check_outputs,
+    make_directory,
+    write_directory,
+    write_text,
+)
 from gangproof.runtime.progress import shows_progress
 from reference.framework import PolicyLike
 from reference.manifests import System
@@ -29,6 +38,8 @@ from reference.parsing.pipes import pipes_read_once
 
 TIME_LIMIT = DefaultLimit(60)
 CHECK_TIME_LIMIT = DefaultLimit(30)
+DRAWS = 100
+"""Each flaw of the benchmark showed within this many workloads, with any seed that was tried."""
 
 
 @with_checked_limits
@@ -50,12 +61,17 @@ def review_cluster(
     gang_seed: int = 1,
     gangs: Sequence[str] = (),
     skip_waiting: bool = False,
+    draws: int | None = None,
+    seed: int = 0,
+    workload: StrPath | None = None,
 ) -> Reviewed:
     """Verify a cluster, compare its scheduler with the optimum, and lint it. The page is written only with ``output``.
 
     Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else,
     and makes the result false if there is a regression, as ``--fail-on-regression`` does.
     With ``fixes``, the ``gangs`` come first, and ``skip_waiting`` leaves out other gangs that only have to wait.
+    ``draws`` tests the configuration with that many drawn workloads, by default 100 if the input has no gangs.
+    One that breaks it is written into the directory ``workload``.
     ``total_time_limit`` is for the whole call. By default it is 180 s, or none if you set another limit.
     """
     check_system(system)
@@ -70,11 +86,22 @@ def review_cluster(
     check_outputs((output, OutputKind.PAGE))
     gangs = [gangs] if isinstance(gangs, str) else gangs
     _prepare_fixes(fixes, gangs)
+    if workload is not None:
+        check_empty_directory(Path(workload), [Path(path) for path in (output, fixes) if path is not None])
     budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
-    reviewed = partial(build, policy=policy, budget=budget, options=options, objectives=chosen)
     total = chosen_total(total_time_limit, time_limit, check_time_limit)
     with total_limit(total, max(time_limit, check_time_limit)):
         subjects = _subjects(inputs, shared, System(system) if system else None, gang_seed, require_pair=require_pair)
+        count = _number_of_draws(subjects, draws, has_directory=workload is not None)
+
+        def reviewed(subject: Subject) -> Review:
+            review = build(subject, policy, budget, options=options, objectives=chosen)
+            if count is None or not review.checks:
+                return review
+            from gangproof.review.draws.api import with_draws  # it imports the remedies, which takes long
+
+            return with_draws(review, count, seed, time_limit)
+
         with time_share(1 if fixes is None else 2 / 3):
             changed = compare_reviews(*(partial(reviewed, each) for each in subjects)) if len(subjects) == 2 else None
             review = changed.after if changed else reviewed(subjects[0])
@@ -83,11 +110,35 @@ def review_cluster(
                 review, time_limit=time_limit, quick=fixes is None, gangs=gangs, skip_waiting=skip_waiting
             )
             changed = replace(changed, after=review) if changed else None
+    breaking = review.draws.breaking if review.draws else None
     if fixes is not None and review.fixes is not None:
-        write_fixes(review.fixes, Path(fixes), review.placed.plan)
+        _write_fixes(review, Path(fixes), breaking.settings.found if breaking else None)
+    if workload is not None and breaking:
+        write_directory(Path(workload), {"workload.yaml": breaking.yaml})
     if output is not None:
         write_text(Path(output), render(review, changed), OutputKind.PAGE)
     return Reviewed(review, changed, fails_on_regression=require_pair)
+
+
+def _number_of_draws(subjects: Sequence[Subject], draws: int | None, *, has_directory: bool) -> int | None:
+    """Return None if the review is only about the gangs of the input."""
+    if draws and (why := next(filter(None, (subject.why_no_draws for subject in subjects)), "")):
+        raise UsageError(f"`draws` cannot be used: {why}")
+    if draws or not any(subject.has_gangs for subject in subjects):
+        return DRAWS if draws is None else draws
+    if has_directory:
+        raise UsageError("`workload` is for a drawn workload, and the input has gangs of its own: add `draws`")
+    return None
+
+
+def _write_fixes(review: Review, directory: Path, setting: TriedSetting | None) -> None:
+    """The setting against a drawn workload has a text of its own, unless it is all that there is."""
+    assert review.fixes is not None
+    has_others = bool(review.fixes.problems or review.placed.plan)
+    if has_others or setting is None:
+        write_fixes(review.fixes, directory, review.placed.plan)
+    if setting is not None:
+        write_setting(setting, directory, "setting.txt" if has_others else "README.txt")
 
 
 def _prepare_fixes(directory: StrPath | None, gangs: Sequence[str]) -> None:

@@ -7,7 +7,7 @@ import pkgutil
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.editing.source import Source
@@ -21,6 +21,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import time_left, time_share
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
+from gangproof.review.draws.results import Draws, DrawsOutcome
 from gangproof.review.fixes.results import Fixes
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
 from gangproof.review.subject import Subject, read
@@ -87,13 +88,22 @@ class Review:
     timeout: str = ""
     """In a comparison: why a search ran out of time. That may hide a regression."""
     loops: tuple[EvictionLoop, ...] = ()
+    draws: Draws | None = None
+    """Set by ``with_draws``, which also adds its violations to ``checks`` and ``loops``."""
 
     @property
     def decided(self) -> bool:
         """Whether every check has an answer and the optimum is proved."""
-        if self.timeout:
+        if self.timeout or (self.draws and self.draws.outcome is DrawsOutcome.UNKNOWN):
             return False
-        return self.placed.proven and all(check.outcome is not Outcome.UNKNOWN for check in self.checks)
+        return self.placed.proven and all(
+            check.is_drawn or check.outcome is not Outcome.UNKNOWN for check in self.checks
+        )
+
+    @property
+    def workload(self) -> list[dict[str, Any]]:
+        """The manifests of the drawn workload that breaks the configuration, if one does."""
+        return list(self.draws.breaking.manifests) if self.draws and self.draws.breaking else []
 
     @property
     def diagnoses(self) -> list[Diagnosis]:
@@ -201,15 +211,16 @@ def with_fixes(
     subject = review.subject
     if not isinstance(subject.question, Cluster) or not subject.inputs:
         return replace(review, fixes=Fixes())
+    own_checks = [check for check in review.checks if not check.is_drawn]
     if quick:
-        if not is_small(subject.question) or not any(each.result.violations for each in review.checks):
+        if not is_small(subject.question) or not any(check.result.violations for check in own_checks):
             return review
         time_limit = min(time_limit, QUICK_FIX_SECONDS)
     from gangproof.review.fixes.search import fixes_of
 
     try:
         source = Source.read(subject.inputs, subject.system)
-        known = [each.result for each in review.checks if each.cluster == source.cluster]
+        known = [check.result for check in own_checks if check.cluster == source.cluster]
         pending = [each.diagnosis for each in review.waiting if each.diagnosis] if known and review.is_own else None
         found = fixes_of(
             source,

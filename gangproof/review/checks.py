@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Final
 
 from gangproof.analysis.verification import Event, Result, Violation
+from gangproof.analysis.verification import Verdict as ClusterVerdict
 from model.results.trace import Step, Trace, Value
 from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from reference.cluster import Cluster
@@ -31,11 +32,23 @@ _Cell = tuple[str, str]
 
 @dataclass(frozen=True)
 class Check:
-    """One question about ``cluster`` that was decided, or ran out of budget."""
+    """One question about ``cluster`` that was decided, or ran out of budget. It is true only if it holds."""
 
     result: Result
     cluster: Cluster = field(repr=False)
     system: str
+    is_drawn: bool = False
+    """Whether the result is about drawn workloads, and not about the gangs of the input."""
+    has_passed: bool = False
+    """Whether drawn workloads have tested it without a violation. That is no proof, so its outcome is UNKNOWN."""
+
+    def __bool__(self) -> bool:
+        return self.outcome is Outcome.HOLDS
+
+    @property
+    def word(self) -> str:
+        """The outcome as the answer shows it, which may also be ``passed``."""
+        return "passed" if self.has_passed else self.outcome.value
 
     @property
     def title(self) -> str:
@@ -45,7 +58,8 @@ class Check:
     @property
     def outcome(self) -> Outcome:
         """HOLDS, VIOLATED or UNKNOWN."""
-        return Outcome(self.result.verdict.value)
+        is_checked = self.result.verdict is not ClusterVerdict.NOT_CHECKED
+        return Outcome(self.result.verdict.value) if is_checked else Outcome.UNKNOWN
 
     @property
     def summary(self) -> str:

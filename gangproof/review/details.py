@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.output.document import Block, Lines, Status, Table
+from gangproof.output.document import Block, Hint, Lines, Status, Table
 from gangproof.placements.compare.answer.moves import plan_details
 from gangproof.placements.wording.placement import caveat_list, incomplete_gangs
 from gangproof.review.build import Review
@@ -48,8 +48,8 @@ def details(review: Review) -> Iterator[Block]:
 
 def first_lines(lines: Sequence[str]) -> Lines:
     """Return the first of these paragraphs, and the number of the others."""
-    rest = [f"... and {len(lines) - LINES} more; --json has them all"] if len(lines) > LINES else []
-    return Lines([*lines[:LINES], *rest])
+    rest = Hint(f"... and {len(lines) - LINES} more", command="--json has them all")
+    return Lines([*lines[:LINES], rest] if len(lines) > LINES else lines)
 
 
 def _without_repeated_causes(review: Review) -> _Line:
@@ -68,7 +68,7 @@ def _without_repeated_causes(review: Review) -> _Line:
 
 def _violations(review: Review, line: _Line) -> Iterator[Block]:
     for number, check in enumerate(review.checks):
-        if earlier := check.repeats(review.checks[:number]):
+        if (earlier := check.repeats(review.checks[:number])) is not None:
             yield f"Violation of '{check.title}': as for '{earlier.title}'."
             continue
         violations = check.result.violations

@@ -17,6 +17,8 @@ from gangproof.placements.wording.witness import members
 from gangproof.review.build import Review
 from gangproof.review.change import Change as Change
 from gangproof.review.checks import Check
+from gangproof.review.draws.results import DrawsOutcome
+from gangproof.review.loops import loop_title
 from model.results.verdict import Outcome
 from reference.cluster import Cluster, Queue, Resources
 from reference.cluster.settings import Settings
@@ -49,7 +51,12 @@ class Changes:
 def changes(before: Review, after: Review) -> Changes:
     """Compare two reviews. Gangs are matched by name."""
     effects = list(_gangs(before, after))
-    effects += [*_properties(before, after), *_futures(before, after), *_findings(before, after)]
+    effects += [
+        *_properties(before, after),
+        *_drawn_loops(before, after),
+        *_futures(before, after),
+        *_findings(before, after),
+    ]
     launches = ({name: str(count) for name, count in r.placed.launched.items()} for r in (before, after))
     effects += [Change("launches", *each) for each in _differing(*launches, missing="0")]
     effects.sort(key=lambda each: not each.regression)
@@ -117,7 +124,7 @@ def _properties(before: Review, after: Review) -> Iterator[Change]:
     old, new = ({check.result.question: check for check in review.checks} for review in (before, after))
     blocked = {name for name, each in _outlooks(before).items() if each.outlook in _PERMANENT}
     for question in {**old, **new}:
-        was, now = (side[question].outcome.value if question in side else ABSENT for side in (old, new))
+        was, now = (side[question].word if question in side else ABSENT for side in (old, new))
         check = new.get(question)
         if check is None or check.outcome is Outcome.HOLDS:
             if was != now:
@@ -127,8 +134,19 @@ def _properties(before: Review, after: Review) -> Iterator[Change]:
             harms = question is Question.NEVER_STARTS or not (gangs and blocked.issuperset(gangs))
             is_regression = check.outcome is Outcome.VIOLATED and was != Outcome.UNKNOWN.value and harms
             yield Change("property", question.value, was, now, check.summary, is_regression)
+        elif check.is_drawn or old[question].is_drawn:
+            continue  # each side has workloads of its own, so their gangs cannot be compared
         elif spread := next(_new_violations(old[question], check, blocked), None):
             yield Change("property", question.value, was, "violated for more", spread.summary, True)
+
+
+def _drawn_loops(before: Review, after: Review) -> Iterator[Change]:
+    """An eviction loop may violate no check, and yet turns a configuration that has passed into one that has not."""
+    if before.draws and after.draws and bool(before.loops) != bool(after.loops):
+        was, now = before.draws.outcome, after.draws.outcome
+        if {was, now} == {DrawsOutcome.PASSED, DrawsOutcome.VIOLATED}:
+            why = loop_title(after.loops[0]) if after.loops else ""
+            yield Change("property", "no_eviction_loop", was.value, now.value, why, bool(after.loops))
 
 
 def _futures(before: Review, after: Review) -> Iterator[Change]:

@@ -6,10 +6,13 @@ from collections.abc import Hashable, Sequence
 from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.diagnosis import Outlook
-from gangproof.analysis.verification import Question
 from gangproof.output.document import (
+    Block,
     Details,
+    Hint,
     Lines,
+    Medium,
+    Only,
     Status,
     Table,
 )
@@ -21,6 +24,7 @@ from reference.cluster import Reason
 from reference.errors import one_line, series
 
 if TYPE_CHECKING:
+    from gangproof.review.build import Review
     from gangproof.review.difference import Changes
 
 _SHOWN: Final = 8
@@ -42,10 +46,14 @@ def effect_list(changed: Changes, *, verbose: bool = False) -> Lines:
     shown = list(groups.values())[: None if verbose else _SHOWN]
     lines = [f"{counted(len(changed.effects), 'effect')}, {counted(len(changed.regressions), 'regression')}"]
     lines += map(_effect, shown)
+    blocks: list[Block] = list(map(one_line, lines))
     if rest := [each for own in list(groups.values())[len(shown) :] for each in own]:
         worse = counted(sum(each.regression for each in rest), "regression")
-        lines.append(f"... and {counted(len(rest), 'more effect')} ({worse}); --verbose lists all")
-    return Lines([*map(one_line, lines), Details("Every effect", lambda: [_effect_table(changed)])])
+        blocks.append(Hint(f"... and {counted(len(rest), 'more effect')} ({worse})", command="--verbose lists all"))
+    table = _effect_table(changed)
+    # A comment has no gutter in which "!" and "-" could be told apart.
+    in_comment = Only(Medium.COMMENT, [blocks[0], table])
+    return Lines([Only(~Medium.COMMENT, blocks), in_comment, Details("Every effect", lambda: [table])])
 
 
 def _effect_table(changed: Changes) -> Table:
@@ -70,7 +78,7 @@ def _key(change: Change) -> Hashable:
 def _effect(alike: Sequence[Change]) -> str:
     first = alike[0]
     if first.kind in ("property", "future"):
-        name = f"'{Question(first.name).title}'"
+        name = f"'{first.name.replace('_', ' ')}'"
         if first.kind == "future":
             name += " with more gangs"
     else:
@@ -83,11 +91,16 @@ def _effect(alike: Sequence[Change]) -> str:
     return f"{text}. For example, {about(first.name, first.why)}" if alike[1:] else f"{text}: {first.why}"
 
 
+def _why_undecided(review: Review) -> str:
+    why_unknown = review.draws.why_unknown if review.draws else ""
+    return why_unknown or "a check or the optimum is undecided"
+
+
 def doubt_list(changed: Changes, caveat_limit: int | None = None) -> Lines:
     """Return what may hide other effects."""
     sides: dict[str, list[str]] = {}
     for side, review in (("before", changed.before), ("after", changed.after)):
-        undecided = [] if review.decided or review.timeout else ["a check or the optimum is undecided"]
+        undecided = [] if review.decided or review.timeout else [_why_undecided(review)]
         for caution in dict.fromkeys((*undecided, *review.cautions)):
             sides.setdefault(caution, []).append(side)
     lines = [f"caution, {' and '.join(own)}: {caution}" for caution, own in sides.items()]

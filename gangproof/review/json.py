@@ -14,8 +14,10 @@ from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, reas
 from gangproof.review.actions import Action, actions
 from gangproof.review.build import Review
 from gangproof.review.difference import Change, Changes
+from gangproof.review.draws.results import TriedSetting
 from gangproof.review.fixes.report import attachments, named, without_fix
 from gangproof.review.fixes.results import Fix, Fixes, Problem
+from gangproof.review.instructions import file_names
 from gangproof.review.lint.answer import FINDING
 from gangproof.review.placing import Placed
 from model.results.verdict import Verdict
@@ -143,7 +145,7 @@ _CHECK = View(
     "Check",
     "The verdict of one question.\nlikely is set if the verdict is unknown only because not every order was tried.",
     "title result.question result.summary result.by_design result.gangs result.queues result.resources result.caveats",
-    "result.depends_on_order result.after_timeouts result.likely",
+    "result.depends_on_order result.after_timeouts result.likely is_drawn has_passed",
     At("verdict", Verdict.to_json),
     violations=each("result.violations", _COUNTEREXAMPLE),
 )
@@ -190,9 +192,35 @@ def _stranded(review: Review) -> Stranded | None:
     return stranded(placed.compared, placed.result) if placed.compared and placed.result else None
 
 
+def _setting_steps(setting: TriedSetting) -> list[str]:
+    files = file_names("setting", setting.steps)
+    return [step.by_hand or step.command(files[step.attachment] if step.attachment else "") for step in setting.steps]
+
+
+_SETTING = View(
+    "TriedSetting",
+    "Changes of the configuration, tried with new draws. remaining is what one of those still shows, or empty.",
+    "changes prices cautions tried undecided remaining diff",
+    steps=_setting_steps,
+)
+_BREAKING = View(
+    "Breaking",
+    "The smallest workload that was found with the worst flaw, which is a question or eviction_loop.",
+    "flaw summary gangs",
+    setting=At("settings.found", _SETTING),
+    refuted=each("settings.refuted", _SETTING),
+    settings_timed_out="settings.timed_out",
+)
+_DRAWS = View(
+    "Draws",
+    "The test with drawn workloads. passed is no proof, so it leaves the verdict of each check unknown.",
+    "outcome seed tried kind undecided unreached why_unknown",
+    breaking=At("breaking", _BREAKING),
+)
 _REVIEW = View(
     "Review",
-    "The review of one input. dropped lists the rules that both placements ignore.",
+    "The review of one input. dropped lists the rules that both placements ignore.\n"
+    "workload has the manifests of the drawn gangs that break the configuration.",
     "subject.title subject.system subject.release advisories placed.gap",
     At("placed", Placed.idle_json),
     "placed.dropped placed.refusals cautions subject.warnings samples loops",
@@ -208,6 +236,8 @@ _REVIEW = View(
     optimal=At("placed.solution", _BEST),
     findings=each("subject.findings", FINDING),
     outlooks=each(_diagnoses, _OUTLOOK),
+    draws=At("draws", _DRAWS),
+    workload="workload",
 )
 REVIEW = View(
     "ReviewAnswer",

@@ -9,6 +9,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Verdict, Violation
+from gangproof.output.document import Medium
 from gangproof.review.build import Review
 from gangproof.review.causes import about, by_outlook, cause_key, cause_sentence, is_same_quota, outlook_in_words
 from gangproof.review.deadlock import Deadlock, deadlock_of
@@ -77,6 +78,16 @@ def problems(review: Review) -> list[Problem]:
     found += at_risk([each for name, each in diagnoses.items() if name not in covered])
     found += list(_loops(review, found))
     return [*found, *_lost(review), *_failing(review), *_in_future(review)]
+
+
+def is_drawn(problem: Problem, review: Review) -> bool:
+    """Return whether it takes the drawn workload, as opposed to the gangs of the input."""
+    breaking = review.draws.breaking if review.draws else None
+    if breaking is None:
+        return False
+    if problem.questions:
+        return all(check.is_drawn for check in review.checks if check.result.question in problem.questions)
+    return any(gang.name in problem.gangs for gang in breaking.gangs)
 
 
 def _loops(review: Review, earlier: Sequence[Problem]) -> Iterator[Problem]:
@@ -262,11 +273,11 @@ def _in_future(review: Review) -> Iterator[Problem]:
             )
 
 
-def remedies(found: Sequence[Problem], fixes: Fixes | None) -> list[Remedy]:
+def remedies(found: Sequence[Problem], fixes: Fixes | None, medium: Medium = Medium.TERMINAL) -> list[Remedy]:
     """Return each fix once, with all the problems that it is for."""
     shared: dict[Hashable, Remedy] = {}
     for number, problem in enumerate(found, 1):
-        for remedy in _remedies_of(problem, fixes or Fixes()):
+        for remedy in _remedies_of(problem, fixes or Fixes(), medium):
             key = remedy.fixes[0].changes if remedy.fixes else remedy.why_none
             if number not in (numbers := shared.setdefault(key, remedy).numbers):
                 numbers.append(number)
@@ -281,11 +292,11 @@ def _is_partial(fix: Fix, problem: Problem) -> bool:
     return 0 < len(others) < len(problem.gangs) and resolved.isdisjoint(problem.questions)
 
 
-def _remedies_of(problem: Problem, fixes: Fixes) -> list[Remedy]:
+def _remedies_of(problem: Problem, fixes: Fixes, medium: Medium) -> list[Remedy]:
     searched = [each for question in problem.questions for each in fixes.problems if each.question is question]
     searched += [e for e in fixes.problems if not (e.question or e.only_waits) and e.name in problem.gangs]
     offered = (each.offered or fixes.also_resolving(each) for each in searched)
     if best := next(filter(None, offered), ()):
         suggested, others = [each for each in best if each.assumptions], [each for each in best if not each.assumptions]
         return [Remedy([], own) for own in (suggested, others) if own]
-    return [Remedy([], (), without_fix(each)) for each in searched[:1]]
+    return [Remedy([], (), without_fix(each, medium)) for each in searched[:1]]

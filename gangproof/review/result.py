@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import Any
 
 from gangproof.output.answer import Answer, Json, without_notices
+from gangproof.output.rows import Row
 from gangproof.output.text import to_text
 from gangproof.review.answer import review_document
 from gangproof.review.build import Review
+from gangproof.review.checks import Check
 from gangproof.review.difference import Changes
+from gangproof.review.draws.results import Draws
 from gangproof.review.json import REVIEW
 from reference.cluster import Caveat
 
@@ -24,6 +28,45 @@ class Reviewed(Answer):
 
     document = review_document
     json_format = Json("review", REVIEW)
+
+    def __getitem__(self, name: str) -> Check:
+        """Return the check of a question such as ``no_deadlock``. It is true only if it holds."""
+        for check in self.checks:
+            if name in (check.result.question.value, check.title):
+                return check
+        names = ", ".join(check.result.question.value for check in self.checks)
+        raise KeyError(f"the review has no check {name!r}; it has {names}")
+
+    @property
+    def checks(self) -> tuple[Check, ...]:
+        """The check of each question. One that the system has no model for is UNKNOWN."""
+        review = self.review
+        cluster, system = review.placed.cluster, review.subject.system.value
+        return (*review.checks, *(Check(result, cluster, system) for result in review.not_checked))
+
+    @property
+    def rows(self) -> list[Row]:
+        """A row for each check. After drawn workloads, a verdict may be ``passed``."""
+        return [
+            {
+                "question": check.result.question.value,
+                "verdict": "passed" if check.has_passed else check.result.verdict.value,
+                "violations": len(check.result.violations),
+                "gangs": " ".join(check.result.gangs),
+                "summary": check.summary,
+            }
+            for check in self.checks
+        ]
+
+    @property
+    def draws(self) -> Draws | None:
+        """The test with drawn workloads, if there was one."""
+        return self.review.draws
+
+    @property
+    def workload(self) -> list[dict[str, Any]]:
+        """The manifests of the drawn workload that breaks the configuration. It is empty if none was found."""
+        return self.review.workload
 
     @property
     def exit_status(self) -> int:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.profiles.registry import release_of
 from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.loading import is_ray_input
 from gangproof.review.lint.rules import Finding, cluster_findings, ray_findings
-from reference.cluster import Caveat, Cluster, Effect
+from reference.cluster import Caveat, Cluster, Effect, GangState
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load
 from reference.parsing.files import find_files
@@ -20,6 +20,8 @@ from reference.parsing.pipes import pipes_read_once
 if TYPE_CHECKING:
     from gangproof.analysis.editing.source import Source
     from reference.schedulers.ray.request import SchedulingRequest
+
+_WITH_DRAWS: Final = (System.YUNIKORN, System.VOLCANO, System.KUEUE, System.KUBERNETES)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +49,23 @@ class Subject:
     def release(self) -> Release | None:
         """The running and the modelled release of the system."""
         return release_of(self.system.value, self.question.release)
+
+    @property
+    def has_gangs(self) -> bool:
+        """Whether it has work to judge. Services that simply run are a part of the configuration."""
+        if not isinstance(self.question, Cluster):
+            return True
+        gangs = self.question.gangs().values()
+        return any(gang.state is not GangState.FINISHED and not gang.is_running_service for gang in gangs)
+
+    @property
+    def why_no_draws(self) -> str:
+        """Why no workload can be drawn for it, or an empty string."""
+        if self.system not in _WITH_DRAWS or not isinstance(self.question, Cluster):
+            return "workloads are drawn only for YuniKorn, Volcano, Kueue and kube-scheduler"
+        if not self.question.system:
+            return "the input has no scheduler's configuration, and no system is named"
+        return ""
 
     @property
     def display_names(self) -> dict[str, str]:

@@ -40,10 +40,20 @@ def verdict_rows(review: Review) -> Iterator[VerdictRow]:
     for number, check in enumerate(review.checks, 1):
         caveats = len({each.text for each in check.result.caveats})
         more = check.summary + (f" ({counted(caveats, 'caveat')})" if caveats else "")
-        yield VerdictRow(check.title, check.outcome.name, more, check.outcome, f"check-{number}")
+        tone = Outcome.HOLDS if check.has_passed else check.outcome
+        yield VerdictRow(check.title, check.word.upper(), more, tone, f"check-{number}")
     for each in review.not_checked:
         yield VerdictRow(each.question.title, "NOT CHECKED", each.summary, None, "verdicts")
-    placed, best = review.placed, review.placed.shown_solution
+    if review.subject.has_gangs or not review.draws:
+        yield from _placement_rows(review.placed)
+    findings = review.subject.findings
+    rules = ", ".join(dict.fromkeys(each.rule.value for each in findings))
+    tone = Outcome.VIOLATED if findings else Outcome.HOLDS
+    yield VerdictRow("lint", counted(len(findings), "finding"), rules, tone, "lint")
+
+
+def _placement_rows(placed: Placed) -> Iterator[VerdictRow]:
+    best = placed.shown_solution
     gangs, on_hold = counted(len(placed.cluster.applications), "gang"), len(placed.cluster.on_hold())
     where = f" in {phase}" if (phase := _open_phase(placed)) else ""
     is_weighted = any(app.weight != 1 for app in placed.cluster.applications)
@@ -85,10 +95,6 @@ def verdict_rows(review: Review) -> Iterator[VerdictRow]:
         name, doubt, text = "best found", Outcome.UNKNOWN, f"not proved best; no placement admits more than {most}"
     more = detail(text, best.objective.weight, best.launched)
     yield VerdictRow(name, f"{len(best.placement.admitted):,} of {gangs}", more, doubt, "placements")
-    findings = review.subject.findings
-    rules = ", ".join(dict.fromkeys(each.rule.value for each in findings))
-    tone = Outcome.VIOLATED if findings else Outcome.HOLDS
-    yield VerdictRow("lint", counted(len(findings), "finding"), rules, tone, "lint")
 
 
 def _open_phase(placed: Placed) -> str:
@@ -118,6 +124,11 @@ def system_name(review: Review) -> str:
     return _SYSTEMS.get(review.subject.system, review.subject.system.value.capitalize())
 
 
+def cluster_in_words(review: Review) -> str:
+    """For example, ``Kueue on 32 nodes``."""
+    return f"{system_name(review)} on {counted(len(review.placed.cluster.nodes), 'node')}"
+
+
 def problem_count(review: Review, problems: int) -> str:
     """Say how many problems there are. Finding none means little if a gang or a check has no answer."""
     text = counted(problems, "problem") if problems else "no problem found"
@@ -130,7 +141,7 @@ def problem_count(review: Review, problems: int) -> str:
         text = f"{counted(sum(len(each.gangs) for each in waiting), 'gang')} not sure to start"
     elif not problems and (faults := sum(finding.rule is Rule.OBJECT for finding in review.subject.findings)):
         text = counted(faults, "lint finding")  # the checks take such objects as the scheduler sees them
-    unknown = sum(check.outcome is Outcome.UNKNOWN for check in review.checks) + len(review.not_checked)
+    unknown = sum(check.word == Outcome.UNKNOWN.value for check in review.checks) + len(review.not_checked)
     return f"{text}, {counted(unknown, 'check')} unanswered" if unknown else text
 
 

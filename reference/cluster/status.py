@@ -70,6 +70,11 @@ class GangStatus:
         return self.definition.name
 
     @property
+    def is_running_service(self) -> bool:
+        """Whether it has its pods, and keeps them."""
+        return self.state is GangState.RUNNING and self.lifetime is Lifetime.SERVICE
+
+    @property
     def is_left_over(self) -> bool:
         """Whether it is a group that gets no more pods, and yet keeps any quota that it has or gets."""
         return self.hold is not None and "orphan" in self.hold.details

@@ -88,6 +88,11 @@ def time_share(fraction: float) -> AbstractContextManager[None]:
     return _using(replace(_current.get(), at=clock() + fraction * time_left()))
 
 
+def time_limited(seconds: float) -> AbstractContextManager[None]:
+    """Give this block at most ``seconds``."""
+    return _using(replace(_current.get(), at=clock() + min(seconds, time_left())))
+
+
 def interrupted_at(deadline: float) -> AbstractContextManager[None]:
     """Make every budget in this block raise OutOfTime at this deadline, or at the current one if that is earlier."""
     return _using(Deadline(min(deadline, _current.get().at), interrupts=True))

@@ -14,6 +14,7 @@ from gangproof.analysis.conditions import provided_that
 from gangproof.analysis.editing.shell import block
 from gangproof.analysis.editing.steps import Attachment
 from gangproof.analysis.verification import Result, Verdict
+from gangproof.output.document import Medium
 from gangproof.output.text import counted, paragraph, to_text
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
 from gangproof.review.fixes.results import Fix, Fixes, Problem
@@ -128,8 +129,11 @@ def lasting_text(result: Result) -> str:
     return "Whether it lasts when more gangs arrive is unknown."
 
 
-def without_fix(problem: Problem) -> str:
-    """Say why a problem has no fix."""
+def without_fix(problem: Problem, medium: Medium = Medium.TERMINAL) -> str:
+    """Say why a problem has no fix. Only a terminal gets the option that searches further."""
+    if medium is not Medium.TERMINAL and not (problem.offered or problem.complete):
+        is_asked = not (problem.is_outlook_unknown or problem.only_waits)
+        return "The search ran out of time." if is_asked else "No fix was searched for."
     if problem.likely:
         return "No fix is proved. The likely ones resolve it in all the orders that were tried."
     if problem.suggestions:
@@ -153,17 +157,21 @@ def without_fix(problem: Problem) -> str:
     return one_line(f"No remedy for this cause passes verification. If you {change}, {reason.removesuffix('.')}.")
 
 
-def fix_lines(fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose: bool = True) -> list[str]:
+def fix_lines(
+    fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose: bool = True, medium: Medium = Medium.TERMINAL
+) -> list[str]:
     """Return the best fix of the first problems, or of those ``among`` them. Those with the same fix share it."""
     texts: dict[object, tuple[str, str, list[str]]] = {}
     for each in fixes.problems if among is None else among:
         if each.only_waits and not each.fixes:
             continue
         offered = each.offered or fixes.also_resolving(each)
-        text = describe(offered[0], verbose=verbose) if offered else without_fix(each)
+        text = describe(offered[0], verbose=verbose) if offered else without_fix(each, medium)
         label = "To speed up" if each.only_waits else "Fix for" if offered else "No fix for"
         texts.setdefault((label, offered[0].changes if offered else text), (label, text, []))[2].append(each.name)
     lines = [f"{label} {series(names, 3)}: {text}" for label, text, names in texts.values()]
+    if medium is not Medium.TERMINAL:
+        return list(map(one_line, lines))
     rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists all"] if lines[_MAX_FIXES:] else []
     return [*map(one_line, lines[:_MAX_FIXES]), *rest, *map(one_line, _about_waiting(fixes))]
 

@@ -1,0 +1,199 @@
+"""Tests the configuration of a review with drawn workloads, and puts the result into that review's checks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from gangproof.analysis.arrivals import Arrivals
+from gangproof.analysis.editing.source import Source
+from gangproof.analysis.profiles.registry import profile_of
+from gangproof.analysis.verification import Result, Verdict
+from gangproof.analysis.verification.budget import OutOfTime, time_limited, time_share
+from gangproof.output.text import counted
+from gangproof.review.build import Review
+from gangproof.review.checks import Check
+from gangproof.review.draws.drawing import Drawer
+from gangproof.review.draws.gangs import DrawnGang, Workload
+from gangproof.review.draws.judge import Flaw, Judge, Judgement, status_of
+from gangproof.review.draws.results import Breaking, BreakingGang, Draws, DrawsOutcome, Undecided
+from gangproof.review.draws.search import Shrinker, Tally, try_workloads
+from gangproof.review.draws.settings import SettingsTrials
+from gangproof.review.fixes.parts import Part
+from gangproof.review.overview import with_unit
+from reference.cluster import Application, Cluster
+from reference.cluster.amounts import show
+from reference.errors import series
+
+_NOT_TESTED: Final = "no workload was tried"
+_OUT_OF_TIME: Final = "the time limit was reached"
+
+
+def with_draws(review: Review, count: int, seed: int, seconds: float) -> Review:
+    """Return the review after a test with ``count`` workloads. No check of it holds: at best, it has passed."""
+    why_none = review.subject.why_no_draws if count else "no workload was drawn"
+    if why_none:
+        return _untested(review, why_none)
+    files = Source.read(review.subject.inputs, review.subject.system)
+    if not files.has_settings:
+        return _untested(review, "workloads are drawn only for manifests and snapshots")
+    with time_limited(seconds):
+        try:
+            return _Test(files, count, seed).added_to(review)
+        except OutOfTime:
+            return _untested(review, _OUT_OF_TIME)
+
+
+def _untested(review: Review, why: str) -> Review:
+    checks = [_instead_of_holding(check, _NOT_TESTED) for check in review.checks]
+    return replace(review, checks=tuple(checks), lasting=(), draws=Draws(outcome=DrawsOutcome.UNKNOWN, why_unknown=why))
+
+
+def _instead_of_holding(check: Check, summary: str, *, has_passed: bool = False) -> Check:
+    """What holds for the gangs of the input, if it has any, says nothing about others."""
+    if check.result.verdict is not Verdict.HOLDS:
+        return check
+    result = Result(check.result.question, Verdict.UNKNOWN, summary, caveats=check.result.caveats)
+    return replace(check, result=result, is_drawn=True, has_passed=has_passed)
+
+
+class _Test:
+    """Draws on the input without its gangs. Services stay, as they do in the real cluster."""
+
+    def __init__(self, files: Source, count: int, seed: int) -> None:
+        self._files, self._count, self._seed = files, count, seed
+        self._judge = Judge(_without_gangs(files))
+        self._new_drawer = partial(Drawer, seed=seed, examples=_shapes(files.cluster))
+        self._drawer = self._new_drawer(self._judge)
+
+    def added_to(self, review: Review) -> Review:
+        tally = try_workloads(self._judge, self._drawer, self._count)
+        draws = self._draws(tally)
+        smallest = None
+        if tally.worst:
+            with time_share(1 / 2):
+                workload = Shrinker(self._judge, self._drawer, tally.worst, tally.witnesses[tally.worst]).smallest()
+            smallest = self._judge.judgement(workload)
+            draws = replace(draws, breaking=self._breaking(tally.worst, workload))
+        checks = tuple(self._check(check, tally, smallest) for check in review.checks)
+        loops = (*review.loops, *(smallest.loops if smallest else ()))
+        lasting = tuple(result for result in review.lasting if result.violations)
+        caveats = review.caveats if review.subject.has_gangs else self._files.cluster.caveats  # nothing is placed
+        caveats = tuple(dict.fromkeys((*caveats, *(caveat for check in checks for caveat in check.result.caveats))))
+        return replace(review, checks=checks, loops=loops, lasting=lasting, caveats=caveats, draws=draws)
+
+    def _check(self, own: Check, tally: Tally, smallest: Judgement | None) -> Check:
+        """A violation by the input's own gangs comes first, and then one by the smallest workload."""
+        question = own.result.question
+        if own.result.violations:
+            return own
+        if smallest and question in smallest.results and smallest.results[question].violations:
+            return Check(smallest.results[question], smallest.cluster, own.system, is_drawn=True)
+        if workload := tally.witnesses.get(Flaw(question.value)):
+            gangs = series(self._in_words(gang) for gang in workload)
+            result = Result(question, Verdict.VIOLATED, f"by another workload: {gangs}")
+            return replace(own, result=result, is_drawn=True)
+        if smallest:
+            return _instead_of_holding(own, f"the draws stopped after {counted(len(tally.tried), 'workload')}")
+        tried = counted(len(tally.tried), "drawn workload")
+        summary = f"no violation in {tried}" if tally.tried else _NOT_TESTED
+        if tally.unknown[question]:
+            summary += f", {tally.unknown[question]:,} of them undecided"
+        is_decided = tally.tried and not tally.timed_out and 2 * tally.unknown[question] <= len(tally.tried)
+        return _instead_of_holding(own, summary, has_passed=bool(is_decided))
+
+    def _draws(self, tally: Tally) -> Draws:
+        outcome = DrawsOutcome.PASSED if tally.is_conclusive else DrawsOutcome.UNKNOWN
+        outcome = DrawsOutcome.VIOLATED if tally.witnesses else outcome
+        used = {self._drawer.title_of(gang) for workload in tally.tried for gang in workload}
+        unused = [pool.allowance.title for pool in self._drawer.pools if pool.allowance.title not in used]
+        unreached = dict(self._drawer.unreached)
+        if outcome is DrawsOutcome.PASSED:
+            unreached |= dict.fromkeys(unused, "there were too few draws")
+        commonest_first = sorted(tally.reasons.values(), key=len, reverse=True)
+        return Draws(
+            outcome=outcome,
+            seed=self._seed,
+            tried=len(tally.tried),
+            kind="; ".join(self._kind(tally.tried)) if tally.tried else "",
+            undecided=tuple(Undecided(workloads=len(reasons), reason=reasons[0]) for reasons in commonest_first),
+            unreached=unreached,
+            why_unknown=self._why_unknown(tally) if outcome is DrawsOutcome.UNKNOWN else "",
+        )
+
+    def _why_unknown(self, tally: Tally) -> str:
+        if tally.timed_out:
+            return f"{_OUT_OF_TIME} after {len(tally.tried):,} of {counted(self._count, 'workload')}"
+        if not tally.tried:
+            return "no drawn gang starts even when it is alone"
+        return f"{tally.undecided:,} of {counted(len(tally.tried), 'drawn workload')} were undecided"
+
+    def _kind(self, workloads: list[Workload]) -> Iterator[str]:
+        """Describe what was in fact tried."""
+        gangs = [gang for workload in workloads for gang in workload]
+        yield f"{_span(list(map(len, workloads)))} gangs at a time"
+        pods = []
+        for resource in dict.fromkeys(gang.pod.resource for gang in gangs):
+            sizes = sorted({gang.pod.size for gang in gangs if gang.pod.resource == resource})
+            least = f"{show(resource, sizes[0])} to " if len(sizes) > 1 else ""
+            pods.append(least + with_unit(resource, sizes[-1]))
+        yield f"each with {_span([gang.count for gang in gangs])} equal pods of {' or '.join(pods)}"
+        yield f"in {series(dict.fromkeys(map(self._drawer.title_of, gangs)), 3)}"
+        if classes := sorted({gang.priority_class for gang in gangs} - {""}):
+            yield f"with the priorities {series(classes, 3)}"
+        if any(gang.is_service for gang in gangs):
+            yield "some beside a service that borrows"
+        examples = {replace(gang, priority_class="", is_service=False) for gang in gangs} & set(self._drawer.examples)
+        if examples:
+            yield f"{counted(len(examples), 'shape')} from the largest roles of the input's gangs"
+
+    def _breaking(self, flaw: Flaw, workload: Workload) -> Breaking:
+        judgement = self._judge.judgement(workload)
+        gangs = []
+        for position, gang in enumerate(workload):
+            status = status_of(judgement.cluster, position)
+            assert status is not None  # it has started alone
+            row = BreakingGang(
+                name=status.name,
+                place=self._drawer.title_of(gang),
+                pods=gang.count,
+                pod=with_unit(gang.pod.resource, gang.pod.size),
+                priority_class=gang.priority_class,
+                is_service=gang.is_service,
+            )
+            gangs.append(row)
+        trials = SettingsTrials(self._files, self._judge, flaw, self._new_drawer, self._count)
+        return Breaking(
+            flaw=flaw.value,
+            summary=flaw.text,
+            gangs=tuple(gangs),
+            manifests=tuple(self._judge.manifests(workload)),
+            settings=trials.search(workload),
+        )
+
+    def _in_words(self, gang: DrawnGang) -> str:
+        pod = with_unit(gang.pod.resource, gang.pod.size)
+        return f"{counted(gang.count, 'pod')} of {pod} in {self._drawer.title_of(gang)}"
+
+
+def _without_gangs(source: Source) -> Source:
+    """A service goes too if it needs an object of another gang, such as the CompositePodGroup of both."""
+    while True:
+        gangs = source.cluster.gangs()
+        services = frozenset(name for name, gang in gangs.items() if gang.is_running_service and not gang.hold)
+        source = Part(gangs=services, other_nodes=frozenset(), is_independent=False).cut_from(source)
+        if source.cluster.gangs().keys() == gangs.keys():
+            return source
+
+
+def _shapes(cluster: Cluster) -> list[Application]:
+    """Return one gang of each shape that runs or waits, as it was submitted."""
+    arrivals = (profile_of(cluster.system).arrivals or Arrivals)(cluster)
+    return list(map(arrivals.as_submitted, arrivals.shapes.values()))
+
+
+def _span(numbers: list[int]) -> str:
+    least, most = min(numbers), max(numbers)
+    return f"{least} to {most}" if least < most else str(least)

@@ -1,0 +1,160 @@
+"""Judges drawn workloads under one configuration, with the reader and the verifier of a plain review.
+
+The verdicts of a review cover every order of arrival, so a workload needs no running state. What a review adds to them,
+such as the optimum and the outlooks, is left out: it costs about ten times as much.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
+
+from gangproof.analysis.editing.source import Source
+from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
+from gangproof.analysis.profiles.registry import default_policy
+from gangproof.analysis.verification import Question, Result, Verdict, verify
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import OutOfTime, time_left
+from gangproof.analysis.verification.runs import cause_of
+from gangproof.review.draws.gangs import DrawnGang, Workload, gang_name
+from gangproof.review.draws.manifests import Manifest, manifests_of
+from reference.cluster import Cluster, GangStatus, Settings
+from reference.manifests import System
+from reference.parsing.document import value_field
+
+_STATES: Final = 60
+"""Enough for the likely runs, which find nearly all violations. 1,000 states cost up to six times as much."""
+_STATES_PER_POD: Final = 3
+"""Where a ResourceQuota refuses pods, the creation of each is a step of its own."""
+
+
+class Flaw(enum.Enum):
+    """What a workload can show, the worst first. Except for the loop, the values are those of ``Question``."""
+
+    DEADLOCK = "no_deadlock"
+    LOOP = "eviction_loop"
+    NEVER_STARTS = "every_gang_can_start"
+    BELOW_MINIMUM = "gangs_keep_minimum"
+    QUOTA = "quotas_honoured"
+
+    @property
+    def rank(self) -> int:
+        """0 for the worst."""
+        return list(Flaw).index(self)
+
+    @property
+    def text(self) -> str:
+        """What goes wrong, as a clause."""
+        return _TEXTS[self]
+
+
+_TEXTS: Final = {
+    Flaw.DEADLOCK: "gangs can deadlock",
+    Flaw.LOOP: "gangs can evict each other in a loop",
+    Flaw.NEVER_STARTS: "a gang can be left waiting, even after all other jobs have finished",
+    Flaw.BELOW_MINIMUM: "a gang can run below its minimum",
+    Flaw.QUOTA: "a quota can be exceeded",
+}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Judgement:
+    """The verdicts of one workload."""
+
+    cluster: Cluster
+    results: Mapping[Question, Result]
+    loops: tuple[EvictionLoop, ...]
+
+    @property
+    def flaws(self) -> list[Flaw]:
+        """What it shows, the worst first."""
+        found = [Flaw(question.value) for question, result in self.results.items() if result.violations]
+        if self.loops:
+            found.append(Flaw.LOOP)
+        return sorted(found, key=lambda flaw: flaw.rank)
+
+
+class Judge:
+    """Keeps its answers, because drawing and shrinking meet the same gangs again. It raises OutOfTime when late.
+
+    ``source`` has no gangs but services. ``adjust`` changes its settings in a way for which we have no patch.
+    """
+
+    def __init__(self, source: Source, adjust: Callable[[Settings], Settings] | None = None) -> None:
+        self.source, self._adjust = source, adjust
+        self.system = System(source.cluster.system)
+        self._obstacles: dict[DrawnGang, str] = {}
+        self._judgements: dict[Workload, Judgement] = {}
+        # What is violated without any workload, such as guarantees above the nodes, is not a workload's doing.
+        without_gangs = self._verified(self._analysis(()), list(Question))
+        self.questions = [question for question, result in without_gangs.items() if not result.violations]
+
+    def manifests(self, workload: Workload) -> list[Manifest]:
+        """Return the objects that a user would submit."""
+        return manifests_of(workload, self.system, self.source.collection.index)
+
+    def source_with(self, workload: Workload) -> Source:
+        """Read the configuration again, together with the manifests of the workload."""
+        if not time_left():
+            raise OutOfTime
+        source = self.source.changed((), more=map(value_field, self.manifests(workload)))
+        cluster = replace(source.cluster, taken_at=None)  # the gangs are new, and have not waited since the snapshot
+        if self._adjust:
+            cluster = replace(cluster, settings=self._adjust(cluster.settings))
+        return replace(source, cluster=cluster)
+
+    def obstacle(self, gang: DrawnGang) -> str:
+        """Return why the gang does not start when it is alone, or an empty string if it does."""
+        if gang not in self._obstacles:
+            self._obstacles[gang] = self._find_obstacle(gang)
+        return self._obstacles[gang]
+
+    def _find_obstacle(self, gang: DrawnGang) -> str:
+        analysis = self._analysis((gang,))
+        status = status_of(analysis.cluster, 0)
+        if status is None:
+            return "the scheduler does not take it for a gang"
+        if status.hold:
+            return str(status.hold)
+        now = analysis.present()
+        if status.name not in now.gangs or now.gangs[status.name].lacks_pods:
+            return str(cause_of(now, status.name))
+        result = self._verified(analysis, [Question.NEVER_STARTS])[Question.NEVER_STARTS]
+        return result.summary if status.name in result.gangs else ""
+
+    def each_starts_alone(self, workload: Workload) -> bool:
+        """Return whether a violation by this workload would be the fault of the configuration."""
+        return not any(map(self.obstacle, workload))
+
+    def judgement(self, workload: Workload) -> Judgement:
+        """Return the verdicts and the eviction loops of a workload."""
+        if workload not in self._judgements:
+            analysis = self._analysis(workload)
+            results = self._verified(analysis, self.questions)
+            loops = eviction_loops(analysis)
+            self._judgements[workload] = Judgement(cluster=analysis.cluster, results=results, loops=loops)
+        return self._judgements[workload]
+
+    def _analysis(self, workload: Workload) -> Analysis:
+        cluster = self.source_with(workload).cluster
+        analysis = Analysis(cluster, default_policy(cluster))
+        analysis.sample_runs = 0  # these gangs are made up, so no order of them is the ordinary one
+        return analysis
+
+    @staticmethod
+    def _verified(analysis: Analysis, questions: list[Question]) -> dict[Question, Result]:
+        cluster, states = analysis.cluster, _STATES
+        if cluster.resource_quotas:
+            states += _STATES_PER_POD * sum(gang.minimum for gang in cluster.gangs().values())
+        found = verify(cluster, questions=questions, time_limit=time_left(), max_states=states, analysis=analysis)
+        if found.timed_out and not any(result.verdict is Verdict.VIOLATED for result in found.results):
+            raise OutOfTime
+        return {result.question: result for result in found.results}
+
+
+def status_of(cluster: Cluster, position: int) -> GangStatus | None:
+    """Return the gang at this index of the workload, as the scheduler sees it."""
+    name = gang_name(position)
+    return next((gang for gang in cluster.gangs().values() if gang.name.rpartition("/")[2] == name), None)

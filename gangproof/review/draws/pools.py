@@ -1,0 +1,183 @@
+"""Finds the pods that a tenant's gangs may have: a whole node, a half, a quarter or an eighth.
+
+The size of a pod is its number of accelerators. A tenant that can get none has pods of CPUs instead, or of memory. Each
+pod also requests CPUs and memory in proportion, as real ones do: without them all nodes tie, and a scheduler that
+spreads pods would not be seen to. For example, on nodes with 8 GPUs and 96 cores, pods have 8 GPUs and 48 cores, 4 and
+24, 2 and 12, or 1 and 6.
+
+Pods tolerate the taints of their nodes. They select nodes only to choose one of Kueue's flavors.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from fractions import Fraction
+from typing import Final
+
+from gangproof.review.draws.gangs import PodShape
+from gangproof.review.draws.tenants import Allowance
+from gangproof.systems.remedies.setting import unit_of
+from reference.cluster import MEMORY, VCORE, Cluster, Constraints, Node, Resources, Taint, TaintEffect, Toleration
+from reference.cluster.settings.kueue import KueueSettings, QueueSpec
+
+_ACCELERATOR: Final = re.compile(r"gpu|.*/.*(gpu|tpu|npu|xpu|mlu|dcu|mig-|neuron|gaudi|ascend|i915).*", re.IGNORECASE)
+_MAX_DEVICES: Final = 64
+"""A node with more of a resource counts parts of devices with it, as with volcano.sh/vgpu-memory."""
+_SYSTEM_TAINT: Final = re.compile(r"node(-role)?\.kubernetes\.io/.*|CriticalAddonsOnly|.*ClusterAutoscaler")
+"""These mark nodes that are unwell, or are not for users."""
+_POD_SIZES: Final = 4
+_SHARE_OF_NODE: Final = Fraction(1, 2)
+"""Of a node's CPUs and memory, what the pod with all its accelerators requests. Those are then all that it lacks."""
+_FINE_UNITS: Final = {VCORE: 10, MEMORY: 2**20}
+"""For a request below one core or one Gi."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Pool:
+    """The nodes that some pods of a tenant can use. The amounts are of the main resource of those pods."""
+
+    allowance: Allowance
+    pods: tuple[PodShape, ...]
+    """The largest first."""
+    free: tuple[Resources, ...]
+    """What each of the nodes has room for."""
+    maximum: int
+    share: int
+
+    def most_pods(self, pod: PodShape) -> int:
+        """Return how many such pods fit the nodes and the known limits."""
+        slots = sum(min(room.amount(name) // amount for name, amount in pod.request.items()) for room in self.free)
+        return min(slots, self.maximum // pod.size)
+
+
+def pools_of(allowance: Allowance, cluster: Cluster) -> list[Pool]:
+    """Return the pools of each accelerator that the tenant can get, or else those of CPUs, or else of memory."""
+    free = cluster.free_by_node()
+    nodes = [node for node in cluster.nodes if node.schedulable]
+    accelerators = sorted({name for node in nodes for name in node.capacity if _is_accelerator(name, node)})
+    for resources in (accelerators, [VCORE], [MEMORY]):
+        pools = []
+        for resource in resources:
+            for own, choice in _choices(allowance, resource, nodes, cluster.settings.kueue):
+                pools.append(_pool(own, choice, free))
+        if usable := [pool for pool in pools if pool.pods]:
+            return list(dict.fromkeys(usable))
+    return []
+
+
+def _is_accelerator(name: str, node: Node) -> bool:
+    return bool(_ACCELERATOR.fullmatch(name)) and 0 < node.capacity[name] <= _MAX_DEVICES * unit_of(name)
+
+
+def _choices(
+    allowance: Allowance, resource: str, nodes: Sequence[Node], kueue: KueueSettings | None
+) -> Iterator[tuple[Allowance, _Choice]]:
+    """Yield each way to choose nodes that have the resource, with the limits that then apply."""
+    nodes = [node for node in nodes if node.capacity.amount(resource)]
+    queue = next((spec for spec in kueue.queues if spec.name == allowance.queue), None) if kueue else None
+    if kueue and queue:
+        yield from _flavor_choices(allowance, resource, nodes, kueue, queue)
+        return
+    for tolerations in _toleration_sets(nodes):
+        pod = PodShape(resource=resource, request=Resources(), tolerations=tolerations)
+        yield allowance, _Choice(pod=pod, nodes=_admitting(nodes, tolerations), other_resources=(VCORE, MEMORY))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Choice:
+    """A pod without requests, the nodes that it can use, and the resources that it may request beside the main one."""
+
+    pod: PodShape
+    nodes: Sequence[Node]
+    other_resources: Sequence[str]
+
+
+def _flavor_choices(
+    allowance: Allowance, resource: str, nodes: Sequence[Node], kueue: KueueSettings, queue: QueueSpec
+) -> Iterator[tuple[Allowance, _Choice]]:
+    """Kueue admits only what a queue covers. With several flavors, a gang may select one, or take any."""
+    covered = {name for group in queue.resource_groups for name in group.resources}
+    others = [name for name in (VCORE, MEMORY) if name in covered]
+    flavors = {flavor.name: flavor for flavor in kueue.flavors}
+    quotas = [quota for group in queue.resource_groups if resource in group.resources for quota in group.flavors]
+    quotas = [quota for quota in quotas if quota.flavor in flavors]
+    all_names = [quota.flavor for group in queue.resource_groups for quota in group.flavors]
+    all_have_topology = all(name in flavors and flavors[name].levels for name in all_names)
+    for quota in quotas:
+        flavor = flavors[quota.flavor]
+        own_nodes = [node for node in nodes if node.labels.items() >= set(flavor.node_labels)]
+        own = replace(allowance, share=Resources({**allowance.share, **quota.nominal}))
+        for tolerations in _toleration_sets(own_nodes):
+            stated = dict.fromkeys((*tolerations, *map(_toleration, flavor.node_taints)))
+            pod = PodShape(
+                resource=resource,
+                request=Resources(),
+                tolerations=tuple(stated),
+                asks_for_topology=bool(flavor.levels) and not all_have_topology,
+            )
+            choice = _Choice(pod=pod, nodes=_admitting(own_nodes, tolerations), other_resources=others)
+            if len(quotas) > 1:
+                yield own, replace(choice, pod=replace(pod, selector=flavor.node_labels))
+            if quota is quotas[0]:
+                yield own, choice
+
+
+def _toleration(taint: Taint) -> Toleration:
+    return Toleration(key=taint.key, exists=not taint.value, value=taint.value, effect=taint.effect)
+
+
+def _toleration_sets(nodes: Sequence[Node]) -> list[tuple[Toleration, ...]]:
+    """Return what a pod must tolerate for each kind of node."""
+    found = []
+    for node in nodes:
+        taints = [taint for taint in node.taints if taint.effect is not TaintEffect.PREFER_NO_SCHEDULE]
+        if not any(_SYSTEM_TAINT.fullmatch(taint.key) for taint in taints):
+            found.append(tuple(map(_toleration, taints)))
+    return list(dict.fromkeys(found))
+
+
+def _admitting(nodes: Sequence[Node], tolerations: tuple[Toleration, ...]) -> list[Node]:
+    return [node for node in nodes if node.admits(Constraints(tolerations=tolerations))]
+
+
+def _pool(allowance: Allowance, choice: _Choice, free: Mapping[str, Resources]) -> Pool:
+    resource = choice.pod.resource
+    rooms = tuple(free[node.name] for node in choice.nodes if free[node.name].amount(resource) > 0)
+    offered = sum(room.amount(resource) for room in rooms)
+    maximum = min(offered, allowance.maximum.get(resource, offered))
+    share = min(allowance.share.amount(resource), maximum)
+    pods = []
+    for size in _pod_sizes(resource, rooms, maximum):
+        request = {resource: size}
+        for other in choice.other_resources:
+            # The other resource must not run out before the main one: on a node, at the maximum, or at the share.
+            rates = [_SHARE_OF_NODE * Fraction(room.amount(other), room.amount(resource)) for room in rooms]
+            if other in allowance.maximum:
+                rates.append(Fraction(allowance.maximum[other], maximum))
+            if share and allowance.share.amount(other):
+                rates.append(Fraction(allowance.share[other], share))
+            amount = _rounded_down(other, int(size * min(rates)))
+            if amount > 0:
+                request.setdefault(other, amount)
+        pods.append(replace(choice.pod, request=Resources(request)))
+    return Pool(allowance=allowance, pods=tuple(pods), free=rooms, maximum=maximum, share=share)
+
+
+def _pod_sizes(resource: str, rooms: Sequence[Resources], maximum: int) -> list[int]:
+    """Halve the commonest node again and again. Of larger nodes, only the whole is added."""
+    unit = unit_of(resource)
+    wholes = [room.amount(resource) // unit for room in rooms]
+    size = max(sorted(set(wholes), reverse=True), key=wholes.count, default=0)
+    sizes = {max(wholes, default=0)}
+    while size:
+        sizes.add(size)
+        size //= 2
+    fitting = sorted((size * unit for size in sizes if 0 < size * unit <= maximum), reverse=True)
+    return fitting[:_POD_SIZES]
+
+
+def _rounded_down(resource: str, amount: int) -> int:
+    unit = unit_of(resource) if amount >= unit_of(resource) else _FINE_UNITS[resource]
+    return amount - amount % unit

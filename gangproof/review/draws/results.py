@@ -1,0 +1,99 @@
+"""What the drawn workloads have shown."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from gangproof.analysis.editing.steps import Step
+from gangproof.analysis.editing.text import as_yaml
+
+
+class DrawsOutcome(enum.Enum):
+    """PASSED is the result of a test, and no proof."""
+
+    VIOLATED = "violated"
+    PASSED = "passed"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BreakingGang:
+    """A gang of the workload. place is its queue or its namespace, and pod the size of each pod, in words."""
+
+    name: str
+    place: str
+    pods: int
+    pod: str
+    priority_class: str
+    is_service: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TriedSetting:
+    """Changes of the configuration, and what new draws show after them."""
+
+    changes: tuple[str, ...]
+    prices: tuple[str, ...] = ()
+    cautions: tuple[str, ...] = ()
+    tried: int = 0
+    undecided: int = 0
+    remaining: str = ""
+    """What a drawn workload still shows, if anything."""
+    diff: str = ""
+    base: Path = field(default=Path(), metadata={"json": False})
+    """Where the paths of ``diff`` start."""
+    steps: tuple[Step, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SettingSearch:
+    """The setting that removes a flaw, if one was found, and those that do not."""
+
+    found: TriedSetting | None = None
+    refuted: tuple[TriedSetting, ...] = ()
+    timed_out: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Breaking:
+    """The smallest workload that was found with the worst flaw."""
+
+    flaw: str
+    """The question that it violates, or ``eviction_loop``."""
+    summary: str
+    gangs: tuple[BreakingGang, ...]
+    manifests: tuple[dict[str, Any], ...] = field(repr=False)
+    settings: SettingSearch
+
+    @property
+    def yaml(self) -> str:
+        """The manifests as one file."""
+        return "---\n".join(map(as_yaml, self.manifests))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Undecided:
+    """How many workloads were undecided for one kind of reason, and an example of that reason."""
+
+    workloads: int
+    reason: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Draws:
+    """The test of a configuration with drawn workloads."""
+
+    outcome: DrawsOutcome
+    seed: int = 0
+    tried: int = 0
+    kind: str = ""
+    """The workloads that were tried, in words."""
+    undecided: tuple[Undecided, ...] = ()
+    unreached: Mapping[str, str] = field(default_factory=dict)
+    """The queues and namespaces that had no gang in any workload, each with why."""
+    why_unknown: str = ""
+    breaking: Breaking | None = None

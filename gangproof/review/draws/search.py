@@ -1,0 +1,147 @@
+"""Tries drawn workloads until one shows a serious flaw, and makes that workload as small as it can be."""
+
+from __future__ import annotations
+
+import bisect
+import contextlib
+import itertools
+import re
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from gangproof.analysis.verification import Question, Verdict
+from gangproof.analysis.verification.budget import OutOfTime, time_left
+from gangproof.review.draws.drawing import Drawer
+from gangproof.review.draws.gangs import DrawnGang, Workload
+from gangproof.review.draws.judge import Flaw, Judge, Judgement
+
+_SERIOUS: Final = (Flaw.DEADLOCK, Flaw.LOOP)
+_DRAWS_AFTER_MILD_FLAW: Final = 25
+"""A mild flaw can hide a deadlock, so the search goes on for this many workloads."""
+_TIME_TO_KEEP: Final = 3 / 4
+"""The share of the time left at that flaw which remains for shrinking, and for settings."""
+_TOO_MANY_ORDERS: Final = "there were too many orders of events to try them all"
+_PARTICULARS: Final = re.compile(r"\S*[\d/]\S*")
+"""Names of gangs and numbers, in which two reasons of one kind differ."""
+
+
+@dataclass(slots=True)
+class Tally:
+    """What the workloads so far have shown."""
+
+    tried: list[Workload] = field(default_factory=list)
+    witnesses: dict[Flaw, Workload] = field(default_factory=dict)
+    """The first workload with each flaw."""
+    undecided: int = 0
+    """The number of workloads with an unknown verdict and no flaw."""
+    unknown: Counter[Question] = field(default_factory=Counter)
+    reasons: dict[str, list[str]] = field(default_factory=dict)
+    """For each kind of reason, the reasons of the undecided workloads."""
+    timed_out: bool = False
+
+    @property
+    def worst(self) -> Flaw | None:
+        """The worst flaw that was found."""
+        return min(self.witnesses, key=lambda flaw: flaw.rank, default=None)
+
+    @property
+    def is_conclusive(self) -> bool:
+        """Whether all workloads were tried, and most were decided."""
+        return not self.timed_out and len(self.tried) > 0 and 2 * self.undecided <= len(self.tried)
+
+    def add(self, workload: Workload, judgement: Judgement) -> None:
+        """Count one workload."""
+        self.tried.append(workload)
+        for flaw in judgement.flaws:
+            self.witnesses.setdefault(flaw, workload)
+        unknown = [result for result in judgement.results.values() if result.verdict is Verdict.UNKNOWN]
+        self.unknown.update(result.question for result in unknown)
+        if unknown and not judgement.flaws:
+            self.undecided += 1
+            reason = _TOO_MANY_ORDERS if unknown[0].likely else unknown[0].summary
+            self.reasons.setdefault(_kind_of(reason), []).append(reason)
+
+
+def _kind_of(reason: str) -> str:
+    words = _PARTICULARS.sub("", reason).split()
+    return " ".join(word for word in words if word not in ("and", "is", "are"))
+
+
+def try_workloads(
+    judge: Judge, drawer: Drawer, count: int, *, first: Iterable[Workload] = (), stop_at: Collection[Flaw] = ()
+) -> Tally:
+    """Judge ``count`` workloads, or fewer once one has a flaw of ``stop_at``. By default, look for the worst flaw."""
+    tally, time_to_keep = Tally(), 0.0
+    try:
+        for workload in itertools.islice(drawer.workloads(first), count):
+            tally.add(workload, judge.judgement(workload))
+            if any(flaw in (stop_at or _SERIOUS) for flaw in tally.witnesses):
+                break
+            if tally.witnesses and not stop_at:
+                time_to_keep = time_to_keep or time_left() * _TIME_TO_KEEP
+                first_found = min(map(tally.tried.index, tally.witnesses.values()))
+                if len(tally.tried) > first_found + _DRAWS_AFTER_MILD_FLAW or time_left() < time_to_keep:
+                    break
+    except OutOfTime:
+        tally.timed_out = True
+    return tally
+
+
+class Shrinker:
+    """Looks for fewer gangs, fewer pods and fewer particulars with the same flaw. Each gang must still start alone."""
+
+    def __init__(self, judge: Judge, drawer: Drawer, flaw: Flaw, workload: Workload) -> None:
+        self._judge, self._drawer, self._flaw = judge, drawer, flaw
+        self._best = workload
+
+    def smallest(self) -> Workload:
+        """Return a workload that no step makes smaller, or the smallest so far when the time is up."""
+        with contextlib.suppress(OutOfTime):
+            previous: Workload = ()
+            while previous != self._best:
+                previous = self._best
+                self._drop_gangs()
+                for position in range(len(self._best)):
+                    self._simplify(position)
+                    self._drop_pods(position)
+        return self._best
+
+    def _drop_gangs(self) -> None:
+        for position in reversed(range(len(self._best))):
+            if len(self._best) > 1:
+                self._accepts(self._best[:position] + self._best[position + 1 :])
+
+    def _simplify(self, position: int) -> None:
+        self._accepts_gang(position, replace(self._best[position], is_service=False))
+        self._accepts_gang(position, replace(self._best[position], priority_class=""))
+        for gang in self._with_larger_pods(self._best[position]):
+            if self._accepts_gang(position, gang):
+                break
+
+    def _with_larger_pods(self, gang: DrawnGang) -> Iterator[DrawnGang]:
+        for pool in self._drawer.pools:
+            if pool.allowance.tenant == gang.tenant and gang.pod in pool.pods:
+                larger = (pod for pod in pool.pods if gang.pod.size < pod.size <= gang.size)
+                yield from (replace(gang, pod=pod, count=gang.size // pod.size) for pod in larger)
+
+    def _drop_pods(self, position: int) -> None:
+        """Most gangs are as small as they can be after the first round, so one pod less is tried before bisecting."""
+        gang = self._best[position]
+
+        def is_enough(count: int) -> bool:
+            return self._accepts_gang(position, replace(gang, count=count))
+
+        if gang.count > 1 and is_enough(gang.count - 1):
+            bisect.bisect_left(range(1, gang.count - 1), True, key=is_enough)
+
+    def _accepts_gang(self, position: int, gang: DrawnGang) -> bool:
+        return self._accepts((*self._best[:position], gang, *self._best[position + 1 :]))
+
+    def _accepts(self, workload: Workload) -> bool:
+        """Keep the workload if it has the flaw too."""
+        if not (self._drawer.is_fair(workload) and self._flaw in self._judge.judgement(workload).flaws):
+            return False
+        self._best = workload
+        return True

@@ -1,0 +1,238 @@
+"""Looks for a setting that removes a flaw for all drawn workloads, and not only for the one that showed it.
+
+The candidates are the usual remedies of ``gangproof/systems``, without those that change a workload or add nodes. A
+remedy that suits one workload is often beaten by the next: raise a quota from 4 to 8, and gangs of twice the size
+deadlock. So each candidate gets new draws, which are sized for the changed configuration. If those show another flaw,
+the remedies of that flaw are tried on top of it.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from gangproof.analysis.editing.edits import END, address, origin, remove
+from gangproof.analysis.editing.source import Source
+from gangproof.analysis.editing.text import NotEditable
+from gangproof.analysis.profiles.profile import SettingsChange
+from gangproof.analysis.profiles.registry import profile_of
+from gangproof.analysis.verification import Question
+from gangproof.analysis.verification.budget import OutOfTime
+from gangproof.review.draws.drawing import Drawer
+from gangproof.review.draws.gangs import Workload
+from gangproof.review.draws.judge import Flaw, Judge
+from gangproof.review.draws.results import SettingSearch, TriedSetting
+from gangproof.review.draws.search import Tally, try_workloads
+from gangproof.review.draws.tenants import quota_resource
+from gangproof.review.fixes.forecast import remedies_of
+from gangproof.review.fixes.patches import base_directory, patched_texts, unified_diff
+from gangproof.review.fixes.plan import Plan, Refused
+from gangproof.systems.remedies.scope import Scope
+from gangproof.systems.remedies.setting import Change, Risk
+from reference.cluster import Reason, Settings
+from reference.errors import InputError, series
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.templates import section
+from reference.manifests.quantity import base_name
+
+_MAX_TRIALS: Final = 16
+_MAX_CHANGES: Final = 3
+"""How many remedies one candidate may combine."""
+_LOOP_PRICE: Final = "a gang can take its resources back in fewer cases"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Candidate:
+    """Remedies with patches, and changes that end a loop, which have none."""
+
+    changes: tuple[Change, ...] = ()
+    loop_changes: tuple[SettingsChange, ...] = ()
+    witnesses: tuple[Workload, ...] = ()
+    """The workloads that it is meant to mend. They are tried first, since they are the likeliest to refute it."""
+
+    @property
+    def texts(self) -> tuple[str, ...]:
+        return (*(change.text for change in self.changes), *(text for text, _ in self.loop_changes))
+
+    def adjust(self, settings: Settings) -> Settings:
+        for _, change in self.loop_changes:
+            settings = change(settings)
+        return settings
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Trial:
+    candidate: _Candidate
+    judge: Judge
+    tally: Tally
+
+
+class SettingsTrials:
+    """The search for a setting against ``flaw``. ``files`` is the whole input, and ``judge`` has it without its gangs.
+
+    ``new_drawer`` makes the workloads of a changed configuration, of which ``count`` are tried.
+    """
+
+    def __init__(
+        self, files: Source, judge: Judge, flaw: Flaw, new_drawer: Callable[[Judge], Drawer], count: int
+    ) -> None:
+        self._files, self._judge, self._flaw = files, judge, flaw
+        self._new_drawer, self._count = new_drawer, count
+        self._remedies = remedies_of(judge.source.cluster)
+        self._documents = {origin(root.document) for root in judge.source.collection.documents}
+
+    def search(self, workload: Workload) -> SettingSearch:
+        """Return the first setting with no violation. Failing that, return one that leaves only a milder flaw."""
+        failed: list[_Trial] = []
+        found, timed_out = None, False
+        try:
+            for trial in self._trials(workload):
+                if not trial.tally.witnesses and trial.tally.is_conclusive:
+                    found = trial
+                    break
+                failed.append(trial)
+            found = found or self._second_best(failed)
+        except OutOfTime:
+            timed_out = True
+        refuted = (trial for trial in failed if found is None or trial.candidate != found.candidate)
+        return SettingSearch(
+            found=self._with_patches(found) if found else None,
+            refuted=tuple(map(_in_words, refuted)),
+            timed_out=timed_out,
+        )
+
+    def _trials(self, workload: Workload) -> Iterator[_Trial]:
+        """Try single remedies first, and then their combinations."""
+        reached = _reached(self._new_drawer(self._judge))
+        waiting = deque(self._extensions(_Candidate(), self._judge, self._flaw, workload))
+        seen: set[frozenset[str]] = set()
+        while waiting and len(seen) < _MAX_TRIALS:
+            candidate = waiting.popleft()
+            if frozenset(candidate.texts) in seen or (judge := self._judge_after(candidate)) is None:
+                continue
+            seen.add(frozenset(candidate.texts))
+            drawer = self._new_drawer(judge)
+            # A queue that starts nothing violates nothing, and a question that fails without gangs is not asked.
+            if not _reached(drawer) >= reached or not set(judge.questions) >= set(self._judge.questions):
+                continue
+            tally = self._tally(candidate, judge, drawer, stop_at=tuple(Flaw))
+            yield _Trial(candidate=candidate, judge=judge, tally=tally)
+            if tally.worst and len(candidate.witnesses) < _MAX_CHANGES and not _only_moves_a_limit(candidate):
+                witness = tally.witnesses[tally.worst]
+                if witness not in candidate.witnesses or tally.worst is not self._flaw:
+                    waiting += self._extensions(candidate, judge, tally.worst, witness)
+
+    def _tally(self, candidate: _Candidate, judge: Judge, drawer: Drawer, stop_at: Sequence[Flaw]) -> Tally:
+        tally = try_workloads(judge, drawer, self._count, first=candidate.witnesses, stop_at=stop_at)
+        if tally.timed_out:
+            raise OutOfTime
+        return tally
+
+    def _second_best(self, failed: Sequence[_Trial]) -> _Trial | None:
+        """A trial has stopped at its first flaw. If that is a mild one, the serious one may still be gone."""
+        as_bad = [flaw for flaw in Flaw if flaw.rank <= self._flaw.rank]
+        for trial in sorted(failed, key=lambda trial: bool(trial.tally.witnesses)):
+            if trial.tally.witnesses.keys().isdisjoint(as_bad) and not _only_moves_a_limit(trial.candidate):
+                tally = self._tally(trial.candidate, trial.judge, self._new_drawer(trial.judge), as_bad)
+                if tally.witnesses.keys().isdisjoint(as_bad):
+                    return replace(trial, tally=tally)
+        return None
+
+    def _extensions(self, base: _Candidate, judge: Judge, flaw: Flaw, workload: Workload) -> Iterator[_Candidate]:
+        """Yield ``base`` with each remedy for a flaw that it leaves."""
+        judgement = judge.judgement(workload)
+        base = replace(base, witnesses=(*base.witnesses, workload))
+        for loop in judgement.loops[:1]:
+            for change in profile_of(judge.system.value).loop_changes(judgement.cluster, loop.gangs):
+                yield replace(base, loop_changes=(*base.loop_changes, change))
+        if flaw is Flaw.LOOP:
+            return
+        result = judgement.results[Question(flaw.value)]
+        causes = {gang: Reason.of(why) for violation in result.violations for gang, why in violation.reasons.items()}
+        scope = Scope(judge.source_with(workload), result.question, causes, result.queues, result.resources)
+        remedies = self._remedies(scope)
+        options = []
+        for remedy in (*remedies.all(), *([setting] for setting in remedies.safeguards())):
+            changes = [setting.at(max(setting.guess, 1)) for setting in remedy]
+            if changes and self._is_setting(changes[0]):
+                options.append(list(filter(self._is_setting, changes)))
+        taken = edited_places(base.changes)  # a second change of one value would undo the first
+        options += ([removal] for removal in _quota_removals(scope))
+        for changes in sorted(options, key=lambda changes: changes[0].risk.level):
+            is_new = all(change.text not in base.texts for change in changes)
+            if is_new and taken.isdisjoint(edited_places(changes)):
+                yield replace(base, changes=(*base.changes, *changes))
+
+    def _is_setting(self, change: Change) -> bool:
+        """Return whether it changes the configuration alone."""
+        if change.risk in (Risk.WORKLOAD, Risk.NODES) or change.resubmits or change.deletes or change.requeues:
+            return False
+        objects = filter(None, map(self._judge.source.object_of, change.edits))
+        if any(edited.kind == "ResourceQuota" for edited in objects):
+            return False  # see _quota_removals
+        return all(address(edit)[0] in self._documents for edit in (*change.edits, *change.effects))
+
+    def _judge_after(self, candidate: _Candidate) -> Judge | None:
+        """Return None if the cluster would refuse the changes, or the input cannot take them."""
+        source = self._judge.source
+        try:
+            plan = Plan(source, candidate.changes, self._remedies)
+            plan.steps()
+            return Judge(source.changed(plan.edits, plan.additions), candidate.adjust)
+        except (InputError, Refused, NotEditable):
+            return None
+
+    def _with_patches(self, trial: _Trial) -> TriedSetting:
+        """A patch without the changes against a loop would be half of the setting, so then there is none."""
+        if trial.candidate.loop_changes:
+            return _in_words(trial)
+        plan = Plan(self._files, trial.candidate.changes, self._remedies)
+        documents = self._files.collection.documents
+        base = base_directory([root.document.file for root in documents])
+        diff = unified_diff(patched_texts(documents, plan.edits, plan.additions), base)
+        return replace(_in_words(trial), diff=diff, base=base, steps=plan.steps())
+
+
+def _quota_removals(scope: Scope) -> Iterator[Change]:
+    """A ResourceQuota also counts the pods that wait, so enough gangs fill one of any size. Raising it is no remedy."""
+    namespaces = {gang.namespace for gang in scope.gangs}
+    for quota in scope.index.of(CORE, "ResourceQuota"):
+        stated = section(quota.spec, "hard").mapping()
+        keys = [key for key in stated if scope.need.amount(base_name(quota_resource(key)))]
+        if keys and quota.namespace in namespaces:
+            yield Change(
+                f"remove {series(keys)} from ResourceQuota {quota.full_name}",
+                Risk.SCHEDULER,
+                tuple(remove(quota.spec, "hard", key) for key in keys),
+                price=f"namespace {quota.namespace} loses that limit",
+            )
+
+
+def edited_places(changes: Sequence[Change]) -> set[object]:
+    """Return the values that the changes replace."""
+    return {(address(edit), edit.path) for change in changes for edit in change.edits if END not in edit.keys}
+
+
+def _reached(drawer: Drawer) -> set[str]:
+    return {pool.allowance.title for pool in drawer.pools}
+
+
+def _only_moves_a_limit(candidate: _Candidate) -> bool:
+    return any(change.only_relaxes for change in candidate.changes)
+
+
+def _in_words(trial: _Trial) -> TriedSetting:
+    candidate, tally = trial.candidate, trial.tally
+    prices = [change.price for change in candidate.changes if change.price]
+    if candidate.loop_changes:
+        prices.append(_LOOP_PRICE)
+    return TriedSetting(
+        changes=candidate.texts,
+        prices=tuple(dict.fromkeys(prices)),
+        cautions=tuple(dict.fromkeys(change.caution for change in candidate.changes if change.caution)),
+        tried=len(tally.tried),
+        undecided=tally.undecided,
+        remaining=tally.worst.text if tally.worst else "",
+    )
