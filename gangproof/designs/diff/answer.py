@@ -113,7 +113,8 @@ def other_runs(found: Diffed, *, failing: str | None, healed: str | None) -> Ite
     for name in healed_names(found):
         if name != healed:
             blocks = functools.partial(_placed, found, found.part_with(found[name].old), healed_run, name)
-            yield Details(f"A run that no longer violates {name}", blocks)
+            gain = "is no longer certain to violate" if found[name].gains_success else "no longer violates"
+            yield Details(f"A run that {gain} {name}", blocks)
 
 
 def _placed(found: Diffed, part: Difference, run: Callable[..., Iterator[Block]], name: str) -> Iterator[Block]:

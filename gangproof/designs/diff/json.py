@@ -254,7 +254,7 @@ def _change(each: PropertyChange) -> ChangeJson:
         "loop_start": None if trace is None else trace.loop_start,
         "trace": [] if trace is None else trace.to_json(),
         "evidence": None if trace is None or trace.evidence is None else trace.evidence.to_json(),
-        "no_longer_fails": [] if each.healed_run is None else each.healed_run.to_json(),
+        "no_longer_fails": [] if each.healed_run is None or each.gains_success else each.healed_run.to_json(),
         "loses_success": each.loses_success,
         "old_end": added is not None and added.has_shared_end,
     }
