@@ -26,13 +26,13 @@ def never_taken(values: Sequence[Taken]) -> str:
     never = [taken for taken in values if taken.never]
     words = [f"{taken.variable} = {', '.join(_some(taken.never, _VALUES_SHOWN))}" for taken in never[:_VARIABLES_SHOWN]]
     more = len(never) - _VARIABLES_SHOWN
-    words += [f"and {counted(more, 'more variable')}"] if more > 0 else []
+    words += [f"and {counted(more, 'more variable')}, see --json"] if more > 0 else []
     return "; ".join(words)
 
 
 def _some(words: Sequence[str], most: int) -> list[str]:
     more = len(words) - most
-    return [*words[:most], f"and {more:,} more"] if more > 0 else list(words)
+    return [*words[:most], f"and {more:,} more (see --json)"] if more > 0 else list(words)
 
 
 def _blocked(blocked: Blocked) -> list[Block]:

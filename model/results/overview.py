@@ -10,6 +10,7 @@ from gangproof.output.text import counted
 from model.language.terms.components import SortDeclaration
 from model.language.terms.types import describe_domain
 from model.language.terms.variables import VariableBase
+from model.results.wording import format_values
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -17,10 +18,8 @@ if TYPE_CHECKING:
 
 def overview(machine: Machine) -> Iterator[Block]:
     """Yield the blocks."""
-    from model.results.wording import assignment  # which only a notebook needs
-
     yield Labelled(machine.name, machine.doc) if machine.doc else machine.name
-    yield " ".join(assignment(name, value) for name, value in machine.parameters.items())
+    yield format_values(machine.parameters)
     yield Table(("sort", "elements"), [(_sort_text(sort), ", ".join(sort.names)) for sort in machine.sorts.values()])
 
     variables = [(_variable_text(variable), describe_domain(variable.domain)) for variable in machine.variables]
