@@ -32,7 +32,7 @@ for (const player of document.querySelectorAll(".player")) {
     find(".when").textContent = step ? `After step ${step}` : "At the start";
     reveal(find(".steps"), rows[step]);
     reveal(find(".state"), find(".state .changed"));
-    const [chart, column] = [find(".scroll"), find(".gantt th.now")];
+    const [chart, column] = [find(".gantt")?.parentElement, find(".gantt th.now")];
     if (chart) chart.scrollLeft = column.offsetLeft + 2 * column.offsetWidth - chart.clientWidth;
   };
 

@@ -1,5 +1,7 @@
 """The page of `check --html` and `diff --html` in headless Chromium."""
 
+import re
+
 import pytest
 
 import gangproof
@@ -132,3 +134,56 @@ def test_the_page_of_a_difference_fits_a_phone_and_needs_no_script(visit, tmp_pa
 def test_the_commands_write_a_page(line, visit, tmp_path):
     assert run([*line.split(), "--html", str(tmp_path / "page.html")]) == 0
     assert visit(tmp_path / "page.html").title().startswith("HOLDS")
+
+
+def counter(most: int = 60):
+    m = Machine("counter")
+    m.sort(Job, names=["an_application_with_a_long_name"])
+    pods = m.variable("placeholders_of_the_application", Job, range(most + 1), init=0)
+
+    @m.action
+    def allocate_the_next_placeholder(j: Job):
+        require(pods[j] < most)
+        pods[j] += 1
+
+    @m.always
+    def stays_below_the_limit_of_its_queue():
+        return all_(pods[j] < 60 for j in Job)
+
+    @m.terminal
+    def is_full():
+        return all_(pods[j] == most for j in Job)
+
+    return m
+
+
+def test_a_long_timeline_keeps_its_labels_and_takes_the_arrow_keys(visit, tmp_path):
+    gangproof.check(counter, html=tmp_path / "page.html")
+    page = visit(tmp_path / "page.html", width=640)
+    timeline = page.get_by_label("Timeline")
+    assert timeline.evaluate("element => element.scrollLeft") > 0
+    label = page.locator(".gantt th[scope=row]").last
+    assert label.bounding_box()["x"] >= timeline.bounding_box()["x"]
+    page.locator('.gantt thead tr:first-child [data-step="58"]').click()
+    page.keyboard.press("ArrowLeft")
+    assert page.locator("input").input_value() == "57"
+
+
+def test_a_narrow_window_scrolls_a_table_and_breaks_no_word(visit, tmp_path):
+    gangproof.diff(counter, old_parameters={"most": 59}, html=tmp_path / "page.html")
+    page = visit(tmp_path / "page.html", width=380)
+    assert page.evaluate("document.documentElement.scrollWidth") <= 380
+    cell = page.get_by_role("cell", name="stays_below_the_limit_of_its_queue", exact=True)
+    count_lines = (
+        "cell => { const r = new Range(); r.selectNodeContents(cell); return r.getClientRects().length }"
+    )
+    assert cell.evaluate(count_lines) == 1
+
+
+def test_a_run_is_introduced_below_its_heading_and_no_option_is_named(visit, tmp_path):
+    gangproof.diff(hostile, new_parameters={"most": 5}, html=tmp_path / "page.html")
+    page = visit(tmp_path / "page.html")
+    introductions = page.get_by_text("This run violates")
+    assert introductions.count() > 1
+    assert page.locator(".player > h2 ~ p", has_text="This run violates").count() == introductions.count()
+    assert not re.search(r"\s--[a-z]", page.locator("body").inner_text())
