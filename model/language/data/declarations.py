@@ -66,6 +66,8 @@ class DataDeclarations:
     def element(self, name: str, sort: Any, over: Any = None, *, init: int | None = None) -> Any:
         """A variable that holds an element of ``sort`` or none. It starts as none, or at position ``init``.
 
+        Write ``holder.next = j`` or ``holder.next = None``; with ``over``, ``node[p] = n`` or ``node[p] = None``.
+
         Positions count from 0, and -1 is the last. The value can index variables, constants and sets: ``load[holder]``.
         An action or property NAME that does so gets the property ``NAME_is_well_defined``, which is violated if the
         index is none where it is evaluated. Guards, ``&``, ``|``, ``implies`` and ``ite`` evaluate from left to right,

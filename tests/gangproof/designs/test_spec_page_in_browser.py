@@ -174,9 +174,7 @@ def test_a_narrow_window_scrolls_a_table_and_breaks_no_word(visit, tmp_path):
     page = visit(tmp_path / "page.html", width=380)
     assert page.evaluate("document.documentElement.scrollWidth") <= 380
     cell = page.get_by_role("cell", name="stays_below_the_limit_of_its_queue", exact=True)
-    count_lines = (
-        "cell => { const r = new Range(); r.selectNodeContents(cell); return r.getClientRects().length }"
-    )
+    count_lines = "cell => { const r = new Range(); r.selectNodeContents(cell); return r.getClientRects().length }"
     assert cell.evaluate(count_lines) == 1
 
 
