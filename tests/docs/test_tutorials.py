@@ -32,6 +32,8 @@ PROMISED = {
     "gangproof check work/design.py": "VIOLATED: no_partial_gang_runs. Step 12 breaks it",
     "gangproof prove work/design.py --any": "HOLDS: 7 properties for any number",
     "gangproof prove pool.py --any": "any size >= 0 for each Job",
+    "gangproof prove cycle.py --any": "HOLDS: within_quota",
+    "gangproof prove cycle.py slack=2": "VIOLATED: within_quota",
     "gangproof verify-certificate pool.smt2": "VERIFIED",
     "gangproof check lenient.py --draws": "but not at the default sizes",
     "gangproof check yunikorn queues=two_leaves capacity=3": "is blocked by queue_has_room",

@@ -8,22 +8,18 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Collection, Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass
 from typing import Final
 
-from model.explain.evidence import with_evidence
-from model.explore import Exploration
-from model.language import Machine, PropertyKind, SpecError
-from model.language.printing.helpers import premise_text
+from model.language import Machine, PropertyKind
 from model.language.terms.properties import NO_FAULT
-from model.lowering.lower import EventKind
 from model.parameters.budget import Budget
-from model.parameters.points import Build, Point, built
+from model.parameters.points import Build
 from model.parameters.ranges.program import NeedsValues, OpenProgram
 from model.parameters.smt.solving import Deadline, OutOfTime
 from model.parameters.smt.terms import Unreadable
 from model.prove.any_size.prover import claims_of
-from model.prove.any_value.cases import Case, never_claims, unless_always_trivial
+from model.prove.any_value.cases import Cases, unless_always_trivial
 from model.prove.any_value.comparison import compare_at_large_values, compare_each_path
 from model.prove.any_value.induction import Attempt, attempt_induction
 from model.prove.any_value.opening import (
@@ -38,11 +34,12 @@ from model.prove.any_value.opening import (
 )
 from model.prove.any_value.search.layouts import Layouts
 from model.prove.any_value.search.sampler import Sampler
+from model.prove.any_value.violations import Violations
 from model.prove.words import Words
 from model.results.extent import at_sizes_text
 from model.results.main_properties import why_unprovable
-from model.results.proof import AnySize, Blocked, Claimed, EarlyVerdict, Lemma, Method, Notice, Proof, Search
-from model.results.trace import in_steps, named_state
+from model.results.proof import AnySize, Blocked, Claimed, EarlyVerdict, Lemma, Method, Notice, Proof
+from model.results.trace import named_state
 from model.results.verdict import Outcome, PropertyVerdict
 from model.results.wording import format_values, listed
 
@@ -57,13 +54,10 @@ _MOST_BEFORE_FURTHER: Final = 12.0
 _MOST_FOR_ALL_PATHS: Final = 2
 """The work for a layout is for each of its programs, and all together get this many times as much."""
 _CASES_WORK: Final = 5.0
-_FIRST_STATES: Final = 100_000
-"""For a plain search, such as that at the given values, which comes before any proof."""
-_CONFIRMING_STATES: Final = 2_000_000
-"""The sampler follows only some runs, so the plain search may need far more states to reach the same fault."""
+"""To show that a case which no sample has never occurs."""
 
 _LIVENESS: Final = frozenset(kind.value for kind in PropertyKind if kind.is_liveness)
-NEEDS_CHECK: Final = "with in_order, then() or local(), only `check` decides liveness"
+_NEEDS_CHECK: Final = "with in_order, then() or local(), only `check` decides liveness"
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,31 +106,6 @@ def prove_any_value(question: Question, deadline: Deadline, tell: Callable[[str]
     return _Prover(question, Budget(deadline, tell), effort).prove()
 
 
-@dataclass(slots=True)
-class _Occurrences:
-    """What is known about the cases of the actions and premises."""
-
-    seen: set[Case] = field(default_factory=set)
-    seen_without_zeros: set[Case] = field(default_factory=set)
-    never: set[Case] = field(default_factory=set)
-    """Proved for the given layout."""
-
-    def add(self, decided: Decided) -> None:
-        for program, sampler in zip(decided.opened.programs, decided.samplers, strict=True):
-            for case, claim in never_claims(program).items():
-                for numbers in sampler.hits.get(claim.name, ()):
-                    self.seen.add(case)
-                    if not sampler.new_zeros(numbers):
-                        self.seen_without_zeros.add(case)
-
-    def add_plain(self, explored: Exploration) -> None:
-        premises = [event for event in explored.program.events if event.kind is EventKind.PREMISE]
-        cases = [Case(event.name, event) for event in premises if explored.has_occurred(event)]
-        cases += map(Case, explored.verdict.coverage.fired)
-        self.seen.update(cases)
-        self.seen_without_zeros.update(cases)
-
-
 class _Prover:
     def __init__(self, question: Question, budget: Budget, effort: int) -> None:
         self._question: Final = question
@@ -145,10 +114,10 @@ class _Prover:
         self._kinds: Final = claims_of(question.machine, question.properties)
         """The rows of the answer."""
         self._safety: Final = [name for name, kind in self._kinds.items() if kind not in _LIVENESS]
-        self._violated: Final[dict[str, Claimed]] = {}
+        self._violations: Final = Violations(question.build, question.values, self._kinds, budget)
         self._unknown: Final[dict[str, Claimed]] = {}
         self._covered: Final[list[Decided]] = []
-        self._occurrences: Final = _Occurrences()
+        self._cases: Final = Cases()
         self._why_fixed: Final[dict[str, str]] = {}
         self._warnings: Final = dict.fromkeys(question.machine.warnings)
 
@@ -157,8 +126,9 @@ class _Prover:
     def prove(self) -> Proof:
         why = "no proof was tried"
         try:
-            if (explored := self._check_plainly(self._question.values, _FIRST_STATES)) is not None:
-                self._occurrences.add_plain(explored)
+            explored = self._violations.search_given(self._question.machine)
+            if explored is not None:
+                self._cases.add_plain(explored)
             if self._is_worth_proving():
                 self._prove_in_layouts()
         except Unreadable as obstacle:
@@ -169,10 +139,11 @@ class _Prover:
         return self._answer(why)
 
     def _is_worth_proving(self) -> bool:
+        """No proof counts after a faulty step, and the generated properties only serve the others."""
         generated = [claim.name for claim in self._question.machine.properties if claim.is_generated]
-        if not self._violated.keys().isdisjoint([*NO_FAULT, *generated]):
+        if not self._violations.found.keys().isdisjoint([*NO_FAULT, *generated]):
             return False
-        return any(name not in self._violated and name not in generated for name in self._safety)
+        return any(name not in self._violations.found and name not in generated for name in self._safety)
 
     def _prove_in_layouts(self) -> None:
         question, budget = self._question, self._budget
@@ -187,7 +158,7 @@ class _Prover:
         for machine in compare_each_path(question.build, given, budget, question.machine):
             self._warnings.update(dict.fromkeys(machine.warnings))
         compare_at_large_values(question.build, given, budget)
-        self._decide_cases(decided)
+        self._cases.decide(given, decided.samplers, budget, _CASES_WORK * self._effort)
         self._covered.append(decided)
         for name in decided.proved:
             if name not in fault_claims(given.programs[0]):
@@ -225,7 +196,7 @@ class _Prover:
 
     def _widen(self, candidates: Iterable[Layout], proved: Sequence[str]) -> None:
         """Try the first of ``candidates`` that the spec accepts. After a violation, a wider proof is of little use."""
-        if self._violated:
+        if self._violations.found:
             return
         for layout in candidates:
             try:
@@ -238,7 +209,7 @@ class _Prover:
             if decided.proved == proved:
                 with contextlib.suppress(Unreadable):
                     compare_each_path(self._question.build, opened, self._budget)
-                    self._occurrences.add(decided)
+                    self._cases.add_sampled(opened, decided.samplers)
                     self._covered.append(decided)
             return
 
@@ -258,20 +229,20 @@ class _Prover:
         proved = list(names)
         with budget.limited_to(_MOST_FOR_ALL_PATHS * work):
             for program in opened.programs:
-                watched = [*claims_to_prove(program, self._safety), *never_claims(program).values()]
+                watched = [*claims_to_prove(program, self._safety), *self._cases.never_claims(program).values()]
                 sampler = Sampler(program, watched, budget)
                 samplers.append(sampler)
                 with budget.limited_to(work):
                     sampler.explore_random_sets()
                     self._confirm(program, sampler)
-                    proved = [name for name in proved if name not in self._violated]
+                    proved = [name for name in proved if name not in self._violations.found]
                     if needs_all and proved != names:
                         break
                     claims = claims_to_prove(program, proved)
                     share = 1.0 if needs_all else _SHARE_FOR_GUESSES
                     attempts.append(attempt_induction(program, claims, sampler, budget, share))
                 self._confirm(program, sampler)
-                proved = [name for name in proved if name not in self._violated]
+                proved = [name for name in proved if name not in self._violations.found]
                 proved = _proved_in_all(opened.programs[: len(attempts)], attempts, proved)
                 if needs_all and proved != names:
                     break
@@ -280,62 +251,12 @@ class _Prover:
     def _confirm(self, program: OpenProgram, sampler: Sampler) -> None:
         """Have a plain build confirm each violation that the samples have."""
         for claim in claims_to_prove(program, self._safety):
-            if claim.name in sampler.hits and claim.name not in self._violated:
+            if claim.name in sampler.hits and claim.name not in self._violations.found:
                 point = point_of(program, sampler.witness(claim.name))
-                explored = self._check_plainly(point, _FIRST_STATES)
-                if claim.name not in self._violated and explored is not None and not explored.search.complete:
-                    self._check_plainly(point, _CONFIRMING_STATES)
-                if claim.name not in self._violated:
+                if not self._violations.confirm(claim.name, point):
                     where = format_values(point)
                     self._give_up(claim.name, f"it seems to be violated at {where}, but `check` did not confirm that")
-                    del sampler.hits[claim.name]
-
-    def _check_plainly(self, point: Point, most_states: int) -> Exploration | None:
-        """Search the plain machine at ``point``, and keep its violations."""
-        budget, deadline = self._budget, self._budget.deadline
-        deadline.check()
-        machine = built(self._question.build, point)
-        if machine is None:
-            return None
-        selected = self._kinds.keys() - self._violated.keys()
-        searched = machine.without_slips()
-        searched.properties = [claim for claim in machine.properties if claim.name in selected or claim.is_generated]
-        budget.tell(f"exploring {format_values(point)}")
-        try:
-            explored = Exploration(searched, max_states=most_states, time_limit=deadline.left, stop=deadline.stop)
-        except SpecError:  # it is too large for the explorer, or has no initial state
-            return None
-        coverage = explored.verdict.coverage
-        changed = {name: value for name, value in point.items() if value != self._question.values[name]}
-        search = Search(changed, coverage.distinct_states, coverage.complete)
-        generated = [claim.name for claim in machine.properties if claim.is_generated]
-        for verdict in explored.verdict.properties:
-            counts = verdict.name in (*self._kinds, *NO_FAULT, *generated)  # as in `check`, a faulty step always does
-            if verdict.outcome is Outcome.VIOLATED and counts and verdict.name not in self._violated:
-                how = f"violated after {in_steps(len(verdict.trace or ()))}"
-                how += f" with {format_values(changed)}" if changed else ""
-                (told,) = with_evidence(machine, [replace(verdict, how=how)])
-                self._violated[verdict.name] = Claimed(told, Method.EXPLORED, seconds=deadline.spent, found_by=search)
-                budget.tell(EarlyVerdict(f"{verdict.name}: VIOLATED"))
-        return explored
-
-    def _decide_cases(self, decided: Decided) -> None:
-        """Try to prove that the cases which no sample has never occur. A failed proof may lead to one that does."""
-        occurrences = self._occurrences
-        occurrences.add(decided)
-        unseen = [case for case in _required_cases(decided.opened) if case not in occurrences.seen]
-        if not unseen:
-            return
-        self._budget.tell(f"looking for a case of {listed(list(dict.fromkeys(case.owner for case in unseen)))}")
-        never = set(unseen)
-        for program, sampler in zip(decided.opened.programs, decided.samplers, strict=True):
-            claims = {case: claim for case, claim in never_claims(program).items() if case in unseen}
-            with self._budget.limited_to(_CASES_WORK * self._effort):
-                attempt = attempt_induction(program, list(claims.values()), sampler, self._budget)
-            never -= {case for case, claim in claims.items() if claim.name not in attempt.proved}
-        self._budget.deadline.check()  # whether a proof is vacuous must not depend on the time that is left
-        occurrences.never = never
-        occurrences.add(decided)
+                    del sampler.hits[claim.name]  # a sample may overflow, so induction is still tried
 
     # ---- the answer
 
@@ -362,8 +283,7 @@ class _Prover:
 
     def _blocked(self, program: OpenProgram, state: Sequence[int], needed: str | None) -> Blocked:
         numbers = tuple(state[-len(program.cells) :])
-        point = point_of(program, numbers)
-        changed = {name: value for name, value in point.items() if value != self._question.values[name]}
+        changed = self._violations.changes(point_of(program, numbers))
         cells = list(named_state(program.machine, state).items())[: -len(numbers)]
         return Blocked(1, dict(cells), None, needed=needed, parameters=changed)
 
@@ -374,14 +294,14 @@ class _Prover:
             # This takes milliseconds, and an expired limit must not lose the proofs.
             extent = extent_of([decided.opened for decided in covered], question.machine, Deadline(None))
             proofs = Proofs(question.build, question.machine, covered, extent)
-        rows = dict(self._violated)
+        rows = dict(self._violations.found)
         for name, kind in self._kinds.items():
             if name in rows:
                 continue
             if proofs is not None and name in covered[0].proved:
                 rows[name] = self._holding(name, proofs)
             else:
-                self._give_up(name, NEEDS_CHECK if kind in _LIVENESS else why_open)
+                self._give_up(name, _NEEDS_CHECK if kind in _LIVENESS else why_open)
                 rows[name] = self._unknown[name]
         proof = Proof(
             spec=question.machine.name,
@@ -396,7 +316,7 @@ class _Prover:
             subject=proofs,
             why_fixed=self._why_fixed if covered else {},
         )
-        return self._with_missing_cases(proof) if proof.outcome in (Outcome.HOLDS, Outcome.VACUOUS) else proof
+        return self._cases.added_to(proof) if proof.outcome in (Outcome.HOLDS, Outcome.VACUOUS) else proof
 
     def _holding(self, name: str, proofs: Proofs) -> Claimed:
         given, machine = proofs.covered[0], self._question.machine
@@ -412,13 +332,7 @@ class _Prover:
         how = ", ".join(filter(None, ["inductive for every value", at_sizes_text(proofs.covers)]))
         verdict = PropertyVerdict(name, self._kinds[name], Outcome.HOLDS, how)
         verdict = unless_always_trivial(verdict, machine, [decided.opened for decided in proofs.covered])
-        for case in _required_cases(given.opened):
-            is_never = case in self._occurrences.never and case not in self._occurrences.seen
-            if is_never and case.premise is not None and case.owner == name:
-                owner = next(program.machine for program in given.opened.programs if case in never_claims(program))
-                claim = next(claim for claim in owner.properties if claim.name == name)
-                premise = premise_text(owner, claim.premises[case.premise.premise])
-                verdict = replace(verdict, outcome=Outcome.VACUOUS, how=f"premise never true: {premise}; {how}")
+        verdict = self._cases.unless_without_case(verdict)
         return Claimed(
             verdict,
             method=Method.ANY_VALUE,
@@ -427,26 +341,6 @@ class _Prover:
             helped_by=tuple(sorted(helpers)),
             seconds=self._budget.deadline.spent,
         )
-
-    def _with_missing_cases(self, proof: Proof) -> Proof:
-        occurrences = self._occurrences
-        required = _required_cases(self._covered[0].opened)
-        actions = [case for case in required if case.premise is None]
-        unseen = [case for case in required if case not in occurrences.seen]
-        only_with_zeros = occurrences.seen - occurrences.seen_without_zeros
-        return replace(
-            proof,
-            never_fired=tuple(case.owner for case in actions if case in unseen and case in occurrences.never),
-            not_seen_to_fire=tuple(case.owner for case in actions if case in unseen),
-            without_case=tuple(dict.fromkeys(case.owner for case in unseen if case not in actions)),
-            fired_only_with_zeros=tuple(case.owner for case in actions if case in only_with_zeros),
-        )
-
-
-def _required_cases(opened: OpenLayout) -> list[Case]:
-    """The cases that the spec does not excuse in all sets."""
-    cases = dict.fromkeys(case for program in opened.programs for case in never_claims(program))
-    return [case for case in cases if case.key in opened.may_require]
 
 
 def _proved_in_all(programs: Sequence[OpenProgram], attempts: Sequence[Attempt], names: Sequence[str]) -> list[str]:

@@ -246,7 +246,25 @@ def test_a_proof_that_checks_nothing_is_vacuous(spec, slip):
 
 
 def test_the_headline_says_if_only_empty_gangs_start():
-    assert prove(admission, slip=Slip.ONLY_EMPTY).fired_only_with_zeros == ("cycle", "finish")
+    assert prove(admission, slip=Slip.ONLY_EMPTY).fired_only_with_zeros[:2] == ("cycle", "finish")
+
+
+@pytest.mark.parametrize(("factor", "outcome"), [(-1, Outcome.VACUOUS), (1, Outcome.HOLDS)])
+def test_a_cycle_must_do_something_at_some_values(factor, outcome):
+    def lazy(quota: int = 2) -> Machine:
+        m = counter(quota)
+        has_run = m.scalar("has_run", bool, init=False)
+
+        @m.action
+        def cycle():
+            with when(factor * m.variables[0] > 30):
+                has_run.next = True
+
+        return m
+
+    proof = prove(lazy)
+    assert proof.outcome is outcome
+    assert bool(proof.not_seen_to_fire) == (outcome is Outcome.VACUOUS)
 
 
 def test_a_counter_gets_a_lemma_about_the_values():
