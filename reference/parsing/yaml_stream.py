@@ -79,7 +79,7 @@ class _Piece:
         self._file, self._lines, self._start, self._end, self._hole = file, lines, start, end, hole
 
     def read(self) -> Any:
-        documents = self._parse()
+        documents = self._parse(spots=False)
         if len(documents) > 1:
             raise _BadCutError
         return documents[0][0] if documents else None
@@ -89,14 +89,14 @@ class _Piece:
         return self._lines.position(self._start)
 
     def root(self) -> Spot:
-        return self._parse()[0][1]
+        return self._parse(spots=True)[0][1]
 
-    def _parse(self) -> list[tuple[object, Spot]]:
+    def _parse(self, *, spots: bool) -> list[tuple[object, Spot]]:
         data, (left, right) = self._lines.data, self._hole or (self._end, self._end)
         text = data[self._start : left] + b"\n" * data.count(b"\n", left, right) + data[right : self._end]
         line = self.origin.line
         try:
-            return parse_yaml(_whole_text(text, self._file, line), first_line=line, aliases=False)
+            return parse_yaml(_whole_text(text, self._file, line), first_line=line, aliases=False, spots=spots)
         except SyntaxProblem as problem:
             raise syntax_error(problem, self._file) from None
 

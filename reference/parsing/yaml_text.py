@@ -1,19 +1,20 @@
 """The strict YAML parser, which records the position of every key and value.
 
-It uses libyaml's event stream instead of a loader, so that nothing recurses, tags construct no objects, repeated keys
-are detected and alias expansion is bounded. Plain scalars are typed as in the core schema of YAML 1.2, with exact
-numbers. Merge keys (``<<``) work as in kubectl.
+It builds values from libyaml's events instead of using a loader, so that tags construct no objects, repeated keys are
+detected, and both nesting and the expansion of aliases are bounded. Plain scalars are typed as in the core schema of
+YAML 1.2, with exact numbers. Merge keys (``<<``) work as in kubectl.
+
+A dump has millions of scalars, and positions are needed only for a message. So a scalar's event stands for its position
+until one is asked for, and a mapping is made in one call from the flat list ``[key, value, key, value]``.
 """
 
 from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable
-from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import lru_cache
-from typing import Any, Final
+from typing import Any, Final, NamedTuple, TypeAlias
 
 import yaml
 
@@ -40,30 +41,23 @@ YAML_1_1_BOOLEANS: Final = {
 }
 """kubectl reads these as booleans. Here they are text, unless a reader asks for a boolean."""
 _BAD_TAG: Final = "the tag is not supported; quote a value that starts with !"
+_BAD_KEY: Final = "a mapping or list cannot be a key"
 _LAST_WINS: Final = frozenset({"image", *CONTAINER_RUNTIME_FIELDS})
 """Keys that may be repeated, as kubectl allows. Elsewhere a repeated key could hide an object or a request."""
 _MERGE: Final = "<<"
 _TAG: Final = "tag:yaml.org,2002:"
 
 
-@dataclass(slots=True)
-class _Built:
-    """A complete value. ``size`` counts the values in it, with aliases expanded."""
+_Place: TypeAlias = Any
+"""The event of a scalar, or the ``Spot`` of a mapping or sequence."""
+
+
+class _Anchored(NamedTuple):
+    """``size`` counts the events of the value, with its aliases expanded."""
 
     value: object
-    spot: Spot
-    size: int = 1
-
-
-@dataclass(slots=True)
-class _Open:
-    """A mapping or sequence under construction."""
-
-    built: _Built
-    anchor: str | None
-    key: str | None = None
-    key_spot: Spot | None = None
-    merges: list[_Built] = field(default_factory=list)
+    place: _Place
+    size: int
 
 
 class AliasError(Exception):
@@ -71,18 +65,16 @@ class AliasError(Exception):
 
 
 @collector_paused()
-def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[tuple[object, Spot]]:
-    """Return the non-empty documents of ``text``. Raise SyntaxProblem.
+def parse_yaml(
+    text: str, *, first_line: int = 1, aliases: bool = True, spots: bool = True
+) -> list[tuple[object, Spot]]:
+    """Return the non-empty documents of ``text``. Without ``spots``, only roots have a position. Raise SyntaxProblem.
 
     Values are dict with str keys, list, None, bool, int, Decimal or str. Messages never quote a value, a tag or an
     alias: an unquoted password can look like either.
     """
-    builder = _Builder(text, first_line, aliases)
-    handlers = builder.handlers()
     try:
-        for event in yaml.parse(text, Loader=_LOADER):
-            if (handler := handlers.get(type(event))) is not None:
-                handler(event)
+        return _Builder(text, first_line, allows_aliases=aliases, keeps_spots=spots).documents()
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         problem = " ".join(part for part in (error.problem, error.context) if part)
@@ -92,7 +84,6 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
     except yaml.reader.ReaderError as error:
         at = position_of(text, error.position).after(Position(first_line, 1))
         raise SyntaxProblem(f"invalid YAML: {error.reason}", "", at) from None
-    return builder.documents
 
 
 def _pasting_fault(text: str, index: int) -> str:
@@ -108,90 +99,155 @@ def _pasting_fault(text: str, index: int) -> str:
 
 
 class _Builder:
-    """Builds values from parser events."""
+    """Builds values from the parser's events, by recursive descent."""
 
-    def __init__(self, text: str, first_line: int, aliases: bool) -> None:
-        self._lines = text.splitlines() if "|" in text else []
-        self._first_line, self._aliases = first_line, aliases
-        self.documents: list[tuple[object, Spot]] = []
-        self._stack: list[_Open] = []
-        self._anchors: dict[str, _Built | None] = {}
-        self._written = 0
-        self._expanded = 0
+    def __init__(self, text: str, first_line: int, *, allows_aliases: bool, keeps_spots: bool) -> None:
+        self._events = enumerate(iter(_LOADER(text).get_event, None))
+        self._lines = text.splitlines() if keeps_spots and "|" in text else []
+        self._first_line = first_line
+        self._allows_aliases = allows_aliases
+        self._keeps_spots = keeps_spots
+        self._anchors: dict[str, _Anchored | None] = {}
+        """An anchor is None while its value is still being read."""
+        self._copied = 0
+        """The number of events that aliases stand for."""
 
-    def handlers(self) -> dict[type, Callable[[Any], None]]:
-        """As an attribute, these would make a cycle, and the collector is paused while a dump is read."""
-        return {
-            yaml.ScalarEvent: self._scalar,
-            yaml.MappingStartEvent: self._open_mapping,
-            yaml.SequenceStartEvent: self._open_sequence,
-            yaml.MappingEndEvent: self._close,
-            yaml.SequenceEndEvent: self._close,
-            yaml.AliasEvent: self._alias,
-            yaml.DocumentStartEvent: self._start,
-        }
+    def documents(self) -> list[tuple[object, Spot]]:
+        values, places, _ = self._content(depth=0, is_mapping=False)
+        return [(value, self._spot(place)) for value, place in zip(values, places, strict=True) if value is not None]
 
-    def _start(self, _: Any) -> None:
-        self._anchors = {}
+    def _content(self, depth: int, *, is_mapping: bool) -> tuple[list[Any], list[_Place], int]:
+        """Read up to the end of the collection or the text. Return its values, their places and the end's number."""
+        values: list[Any] = []
+        places: list[_Place] = []
+        number = 0
+        for number, event in self._events:
+            kind = type(event)
+            if kind is yaml.ScalarEvent:
+                value: object = event.value
+                place = event
+                if event.tag:
+                    value = self._tagged(event)
+                elif event.implicit[0]:
+                    value = plain_value(event.value)
+                if event.anchor:
+                    self._anchors[event.anchor] = _Anchored(value, place, size=1)
+            elif kind is yaml.MappingEndEvent or kind is yaml.SequenceEndEvent:
+                break
+            elif kind is yaml.MappingStartEvent or kind is yaml.SequenceStartEvent:
+                value, place = self._collection(event, number, depth + 1)
+            elif kind is yaml.AliasEvent:
+                value, place = self._alias(event, number, is_key=is_mapping and len(values) % 2 == 0)
+            else:  # a document begins or ends
+                self._anchors = {}
+                continue
+            values.append(value)
+            places.append(place)
+        return values, places, number
 
-    def _close(self, _: Any) -> None:
-        frame = self._stack.pop()
-        for merged in frame.merges:
-            _merge(frame.built, merged)
-        self._finish(frame.built, frame.anchor)
+    def _collection(self, start: Any, number: int, depth: int) -> tuple[object, Spot]:
+        is_mapping = type(start) is yaml.MappingStartEvent
+        spot = Spot(start.start_mark.line + self._first_line, start.start_mark.column + 1, {}, {})
+        if start.tag and start.tag not in ("!", _TAG + ("map" if is_mapping else "seq")):
+            raise self._problem(_BAD_TAG, spot)
+        if depth > MAX_DEPTH:
+            raise self._problem(f"values are nested more than {MAX_DEPTH} levels deep", spot)
+        if start.anchor:
+            self._anchors[start.anchor] = None
+        began = number + self._copied
+        values, places, end = self._content(depth, is_mapping=is_mapping)
+        value = self._mapping(values, places, spot) if is_mapping else values
+        if self._keeps_spots and not is_mapping:
+            spot.children.update(enumerate(map(self._spot, places)))
+        if start.anchor:
+            self._anchors[start.anchor] = _Anchored(value, spot, size=end + self._copied - began)
+        return value, spot
 
-    def _open_mapping(self, event: Any) -> None:
-        self._open({}, "map", event)
+    def _mapping(self, values: list[Any], places: list[_Place], own: Spot) -> dict[str, Any]:
+        """A key is its text, even if that reads as a number."""
+        keys = values[::2]
+        if not self._keeps_spots and set(map(type, keys)) <= {str}:
+            members = dict(zip(keys, values[1::2], strict=True))
+            if len(members) == len(keys) and _MERGE not in members:
+                return members
+        for index, place in enumerate(places[::2]):
+            if isinstance(place, Spot):
+                raise self._problem(_BAD_KEY, place)
+            if not isinstance(keys[index], str):
+                keys[index] = place.value
+        return self._members(keys, values[1::2], [self._spot(place) for place in places], own)
 
-    def _open_sequence(self, event: Any) -> None:
-        self._open([], "seq", event)
+    def _members(self, keys: list[str], values: list[Any], spots: list[Spot], own: Spot) -> dict[str, Any]:
+        """Refuse repeated keys, apply merge keys, and note the positions in ``own``."""
+        members: dict[str, Any] = {}
+        merged: list[tuple[Any, Spot]] = []
+        for key, value, key_spot, spot in zip(keys, values, spots[::2], spots[1::2], strict=True):
+            if key_spot.text == _MERGE:
+                sources = value if isinstance(value, list) else [value]
+                if not all(isinstance(source, dict) for source in sources):
+                    raise self._problem("the merge key << needs a mapping or a list of mappings", spot)
+                merged += [(source, spot.children.get(index, spot)) for index, source in enumerate(sources)]
+            elif key in members and not _may_repeat(key, members[key], value):
+                text = f"the key {key!r} appears twice (first in line {own.keys[key].line})"
+                raise SyntaxProblem(text, "", key_spot.position, key=key)
+            else:
+                members[key] = value
+                own.children[key] = spot
+                own.keys[key] = key_spot
+        for source, spot in merged:
+            for key, value in source.items():
+                if key not in members:
+                    members[key] = value
+                    own.children[key] = spot.children.get(key, spot)
+                    own.keys[key] = spot.keys.get(key, spot)
+        return members
 
-    def _open(self, value: object, kind: str, event: Any) -> None:
-        self._written += 1
-        self._expanded += 1
-        mark = event.start_mark
-        spot = Spot(mark.line + self._first_line, mark.column + 1, {}, {})
-        if event.tag not in (None, "!", _TAG + kind):
-            raise SyntaxProblem(_BAD_TAG, "", spot.position)
-        if len(self._stack) >= MAX_DEPTH:
-            raise SyntaxProblem(f"values are nested more than {MAX_DEPTH} levels deep", "", spot.position)
-        if event.anchor:
-            self._anchors[event.anchor] = None  # an alias to it from inside would be endless
-        frame = _Open(_Built(value, spot), event.anchor)
-        if self._wants_key():
-            raise SyntaxProblem("a mapping or list cannot be a key", "", spot.position)
-        self._stack.append(frame)
+    def _tagged(self, event: Any) -> object:
+        """A tag may make a scalar a string, or else confirm its type."""
+        if event.tag in ("!", _TAG + "str"):
+            return event.value
+        value = plain_value(event.value)
+        names = {type(None): "null", bool: "bool", int: "int", Decimal: "float"}
+        if event.tag != _TAG + names.get(type(value), "str"):
+            raise self._problem(_BAD_TAG, event)
+        return value
 
-    def _scalar(self, event: Any) -> None:
-        self._written += 1
-        self._expanded += 1
-        spot = self._spot(event)
-        text: str = event.value
-        if event.style == "|":
-            spot.indent = self._indent(event)
-        tag = event.tag
-        if tag in (None, "!"):
-            value = plain_value(text) if tag is None and event.implicit[0] else text
-        elif tag == _TAG + "str":
-            value = text
-        else:
-            value = plain_value(text)
-            names = {type(None): "null", bool: "bool", int: "int", Decimal: "float"}
-            if tag != _TAG + names.get(type(value), "str"):
-                raise SyntaxProblem(_BAD_TAG, "", spot.position)
-        if not isinstance(value, str) or (
-            (text == _MERGE or text in YAML_1_1_BOOLEANS) and tag is None and event.implicit[0]
-        ):
-            spot.text = text  # a quoted "<<" is an ordinary key
-        self._finish(_Built(value, spot), event.anchor)
+    def _alias(self, event: Any, number: int, *, is_key: bool) -> tuple[object, _Place]:
+        if not self._allows_aliases:
+            raise AliasError
+        if event.anchor not in self._anchors:
+            raise self._problem("the alias has no anchor; quote a value that starts with *", event)
+        anchored = self._anchors[event.anchor]
+        if anchored is None:
+            raise self._problem("the alias is inside its own anchor", event)
+        if is_key and isinstance(anchored.place, Spot):
+            raise self._problem(_BAD_KEY, event)
+        self._copied += anchored.size
+        if number + self._copied > FREE_VALUES + MAX_GROWTH * number:
+            raise self._problem("the aliases expand to too much data", event)
+        return anchored.value, anchored.place
 
-    def _spot(self, event: Any) -> Spot:
-        mark = event.start_mark
-        return Spot(mark.line + self._first_line, mark.column + 1, NO_KEYS, NO_CHILDREN)
+    def _problem(self, text: str, place: _Place) -> SyntaxProblem:
+        if isinstance(place, Spot):
+            return SyntaxProblem(text, "", place.position)
+        return SyntaxProblem(text, "", Position(place.start_mark.line + self._first_line, place.start_mark.column + 1))
 
-    def _wants_key(self) -> bool:
-        """Whether the next value is the key of a mapping."""
-        return bool(self._stack) and isinstance(self._stack[-1].built.value, dict) and self._stack[-1].key is None
+    def _spot(self, place: _Place) -> Spot:
+        if isinstance(place, Spot):
+            return place
+        spot = Spot(place.start_mark.line + self._first_line, place.start_mark.column + 1, NO_KEYS, NO_CHILDREN)
+        text = place.value
+        if place.style == "|":
+            spot.indent = self._indent(place)
+        if place.tag:
+            is_spelt = not isinstance(self._tagged(place), str)
+        else:  # a quoted "<<" is an ordinary key
+            is_spelt = place.implicit[0] and (
+                text == _MERGE or text in YAML_1_1_BOOLEANS or not isinstance(plain_value(text), str)
+            )
+        if is_spelt:
+            spot.text = text
+        return spot
 
     def _indent(self, event: Any) -> int:
         """Return the indentation of a literal block scalar, or 0 if it is unknown."""
@@ -201,55 +257,6 @@ class _Builder:
                 return max(self._lines[number].find(content), 0)
         return 0
 
-    def _alias(self, event: Any) -> None:
-        if not self._aliases:
-            raise AliasError
-        at = self._spot(event).position
-        if event.anchor not in self._anchors:
-            raise SyntaxProblem("the alias has no anchor; quote a value that starts with *", "", at)
-        built = self._anchors[event.anchor]
-        if built is None:
-            raise SyntaxProblem("the alias is inside its own anchor", "", at)
-        if isinstance(built.value, (dict, list)) and self._wants_key():
-            raise SyntaxProblem("a mapping or list cannot be a key", "", at)
-        self._written += 1
-        self._expanded += built.size
-        if self._expanded > FREE_VALUES + MAX_GROWTH * self._written:
-            raise SyntaxProblem("the aliases expand to too much data", "", at)
-        self._finish(built, None)
-
-    def _finish(self, built: _Built, anchor: str | None) -> None:
-        if anchor:
-            self._anchors[anchor] = built
-        if not self._stack:
-            if built.value is not None:
-                self.documents.append((built.value, built.spot))
-            return
-        frame = self._stack[-1]
-        parent, container = frame.built, frame.built.value
-        if isinstance(container, list):
-            parent.spot.children[len(container)] = built.spot
-            container.append(built.value)
-        elif isinstance(container, dict):
-            if frame.key is None:
-                frame.key = built.value if isinstance(built.value, str) else built.spot.text or ""
-                frame.key_spot = built.spot
-                return
-            key, key_spot, frame.key, frame.key_spot = frame.key, frame.key_spot, None, None
-            assert key_spot is not None
-            if key_spot.text == _MERGE:
-                frame.merges += _merge_sources(built)
-            elif key in container and not _may_repeat(key, container[key], built.value):
-                first = parent.spot.keys[key].line
-                raise SyntaxProblem(
-                    f"the key {key!r} appears twice (first in line {first})", "", key_spot.position, key=key
-                )
-            else:
-                container[key] = built.value
-                parent.spot.children[key] = built.spot
-                parent.spot.keys[key] = key_spot
-        parent.size += built.size
-
 
 def _may_repeat(key: str, first: object, second: object) -> bool:
     """kubectl takes the last value. Spark settings, Helm's labels and redacted managedFields are often repeated."""
@@ -258,25 +265,6 @@ def _may_repeat(key: str, first: object, second: object) -> bool:
         or key.startswith(("spark.", "f:"))
         or (isinstance(first, str | list | dict) and first == second)
     )
-
-
-def _merge_sources(built: _Built) -> list[_Built]:
-    values = built.value if isinstance(built.value, list) else [built.value]
-    spots = list(built.spot.children.values()) if isinstance(built.value, list) else [built.spot]
-    for value in values:
-        if not isinstance(value, dict):
-            raise SyntaxProblem("the merge key << needs a mapping or a list of mappings", "", built.spot.position)
-    return [_Built(value, spot) for value, spot in zip(values, spots, strict=True)]
-
-
-def _merge(target: _Built, source: _Built) -> None:
-    assert isinstance(target.value, dict)
-    assert isinstance(source.value, dict)
-    for key, value in source.value.items():
-        if key not in target.value:
-            target.value[key] = value
-            target.spot.children[key] = source.spot.children[key]
-            target.spot.keys[key] = source.spot.keys[key]
 
 
 @lru_cache(maxsize=4096)  # most scalars of a dump are the same few keys
