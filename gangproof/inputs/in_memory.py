@@ -5,9 +5,19 @@ from __future__ import annotations
 import csv
 import io
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import Any
+from typing import Any, Protocol, TypeAlias
 
+from gangproof.inputs.objects import is_object
 from gangproof.runtime.errors import UsageError
+
+
+class DataFrame(Protocol):
+    """A table of pandas, which gangproof does not import."""
+
+    def to_dict(self, *arguments: Any, **keywords: Any) -> Any: ...
+
+
+Table: TypeAlias = DataFrame | Sequence[Mapping[str, object]]
 
 
 def is_given(nodes: object) -> bool:
@@ -25,9 +35,13 @@ def rows_of(table: Any) -> list[Mapping[Any, object]] | None:
         table = table.astype(object).where(table.notna(), None).to_dict("records")
         if not table:
             raise UsageError("the table has no rows")
-    if isinstance(table, list | tuple) and table and all(isinstance(row, Mapping) for row in table):
+    if isinstance(table, list | tuple) and table and all(map(_is_row, table)):
         return list(table)
     return None
+
+
+def _is_row(given: object) -> bool:
+    return isinstance(given, Mapping) and not is_object(given)
 
 
 def as_text(rows: Iterable[Mapping[Any, object]]) -> list[dict[str, str]]:

@@ -5,17 +5,16 @@ A table becomes a cluster in which the rows that do not run wait at once.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from gangproof.inputs.in_memory import is_given
-from gangproof.inputs.kinds import Nodes, Table, parts_of
-from gangproof.inputs.loading import Input, JobTable, Loaded, reading
+from gangproof.inputs.in_memory import is_given, rows_of
+from gangproof.inputs.kinds import Nodes, Table, cluster_in, parts_of
+from gangproof.inputs.loading import Input, JobTable, Loaded, paths_of, pieces_of, reading
+from gangproof.inputs.objects import name_of_cluster
 from gangproof.runtime.errors import UsageError
-from reference.cluster import Cluster
 from reference.errors import InputWarning
-from reference.manifests import LoadResult
 from reference.parsing.memory import collector_paused
 from reference.parsing.tables import TableText
 
@@ -45,21 +44,46 @@ def with_table(
             _refuse_options_of_tables(parts.paths)
         return parts.cluster
     if parts.cluster and has_nodes:
-        raise UsageError("`nodes` takes the place of a cluster; give only a table of jobs with it")
+        raise UsageError("`nodes` takes the place of a cluster; leave out one of them")
     if not (parts.cluster or has_nodes):
         raise UsageError(
             f"{parts.jobs.file} is a table of jobs, which needs nodes; add `nodes` {_EXAMPLE}, or a cluster"
         )
     if gang_seed != 1:
         raise UsageError("`gang_seed` does not apply to a table of jobs, in which each row is a gang")
-    if cluster := parts.cluster or (nodes if isinstance(nodes, Cluster | LoadResult) else None):
+    if cluster := parts.cluster or cluster_in(nodes):
         # A row may ask for a share of a GPU, so files keep their shares. A loaded cluster refuses the option.
-        with reading(cluster, system, shared_gpus=bool(parts.cluster) or shared_gpus) as loaded:
-            return replace(_on_cluster(loaded, parts.jobs, columns), files=parts.paths)
+        with reading(cluster, system, shared_gpus=isinstance(cluster, list) or shared_gpus) as loaded:
+            return replace(
+                _on_cluster(loaded, parts.jobs, columns),
+                files=(*parts.paths, *cluster) if isinstance(cluster, list) else parts.paths,
+            )
     if system is not None:
         raise UsageError("`system` needs a cluster; for a table of jobs alone, name a policy")
     table = _on_nodes(nodes, parts.jobs, columns)
     return replace(table, files=(*parts.paths, *table.files))
+
+
+def with_given_table(source: Input, nodes: Nodes, columns: Mapping[str, str] | None, system: str | None) -> Input:
+    """Like ``with_table``, for a function about manifests. It takes a file for a table only beside ``nodes``."""
+    pieces = pieces_of(source)
+    if is_given(nodes) or columns or any(rows_of(piece) is not None for piece in pieces):
+        return with_table(pieces, nodes, columns, system)
+    return pieces[0] if len(pieces) == 1 else pieces
+
+
+def paths_with_table(
+    inputs: Sequence[Input], nodes: Nodes, columns: Mapping[str, str] | None, system: str | None
+) -> list[str]:
+    """Return the paths of any inputs, for a function that reads only files. Use it within ``pipes_read_once``."""
+    pieces = [piece for source in inputs for piece in pieces_of(source)]
+    whole = with_given_table(pieces[0] if len(pieces) == 1 else pieces, nodes, columns, system)
+    if not isinstance(whole, JobTable):
+        return paths_of(whole)
+    if whole.is_slurm:
+        raise UsageError("Slurm's scheduler is not modelled; give its outputs to compare, place or schedule")
+    cluster = replace(whole.cluster, system=whole.cluster.system or _POLICY_WITHOUT_CLUSTER)
+    return [name_of_cluster(cluster, whole.warnings)]
 
 
 # The functions below import the readers of traces, which manifests need not load.

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final, Protocol, TypeAlias
+from typing import Any, Final, TypeAlias
 
+from gangproof.inputs.in_memory import Table as Table
 from gangproof.inputs.in_memory import as_csv, rows_of
-from gangproof.inputs.loading import Input, paths_of
-from gangproof.runtime.arguments import StrPath
+from gangproof.inputs.loading import Input, paths_of, pieces_of
+from gangproof.inputs.objects import is_object
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Cluster
 from reference.errors import InputError
@@ -19,15 +20,7 @@ from reference.manifests import LoadResult
 from reference.parsing.files import content_suffix, format_of
 from reference.parsing.tables import TableText
 
-
-class DataFrame(Protocol):
-    """A table of pandas, which gangproof does not import."""
-
-    def to_dict(self, *arguments: Any, **keywords: Any) -> Any: ...
-
-
-Table: TypeAlias = DataFrame | Sequence[Mapping[str, object]]
-Nodes: TypeAlias = StrPath | Sequence[str] | Table | Cluster | LoadResult
+Nodes: TypeAlias = Input
 """Groups such as ``8:gpu=8,cpu=96``, a file or table of nodes, or a cluster."""
 
 _IN_MEMORY: Final = "<jobs>"
@@ -54,14 +47,12 @@ def parts_of(source: Input | Table, columns: Mapping[str, str] | None, *, expect
         return Parts(source)
     if not isinstance(columns, Mapping | None):
         raise UsageError("`columns` must be a dictionary such as {'gpus': 'num_gpus'}")
-    if rows_of(source) is not None:
-        return Parts(None, table_text(source, columns))
-    given: Any = source
-    tables: list[Any] = []
-    if isinstance(given, list | tuple):
-        tables = [each for each in given if rows_of(each) is not None]
-        given = [each for each in given if not any(each is table for table in tables)]
-    paths = paths_of(given) if not tables or given else []
+    pieces = pieces_of(source)
+    tables = [piece for piece in pieces if rows_of(piece) is not None]
+    others = [piece for piece in pieces if not any(piece is table for table in tables)]
+    if len(others) == 1 and isinstance(others[0], Cluster | LoadResult) and len(tables) < 2:
+        return Parts(others[0], table_text(tables[0], columns) if tables else None)
+    paths = paths_of(others) if others or not tables else []
     files = [path for path in paths if not _is_manifest(path)]
     if not (expects_jobs and len(paths) == 1 and not tables):
         files = list(filter(_has_jobs, files))
@@ -69,6 +60,22 @@ def parts_of(source: Input | Table, columns: Mapping[str, str] | None, *, expect
         raise UsageError(f"{names[0]} and {names[1]} are both tables; give one of jobs, and any of nodes as `nodes`")
     jobs = table_text([*files, *tables][0], columns) if names else None
     return Parts([path for path in paths if path not in files] or None, jobs, tuple(paths))
+
+
+def cluster_in(nodes: Nodes) -> Cluster | LoadResult | list[str] | None:
+    """Return the cluster that is given as ``nodes``, unless those are groups or a table."""
+    if isinstance(nodes, Cluster | LoadResult):
+        return nodes
+    pieces = pieces_of(nodes)
+    files = [
+        os.fspath(piece) for piece in pieces if isinstance(piece, str | os.PathLike) and _is_manifest(os.fspath(piece))
+    ]
+    if not pieces or len(files) + sum(map(is_object, pieces)) < len(pieces):
+        return None
+    from gangproof.inputs.node_reading import refuse_slurms_output
+
+    refuse_slurms_output(files, of_nodes=True)
+    return paths_of(pieces)
 
 
 def table_text(table: Any, columns: Mapping[str, str] | None, name: str = _IN_MEMORY) -> TableText:
@@ -89,7 +96,9 @@ def table_text(table: Any, columns: Mapping[str, str] | None, name: str = _IN_ME
 
 
 def _is_manifest(path: str) -> bool:
-    return Path(path).is_dir() or content_suffix(path) in _MANIFEST_SUFFIXES
+    """Objects in memory have a name such as ``<objects>``."""
+    is_folder = os.path.isdir(path)  # noqa: PTH112 - never raises
+    return is_folder or path.startswith("<") or content_suffix(path) in _MANIFEST_SUFFIXES
 
 
 def _has_jobs(path: str) -> bool:

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from typing import Any, TypeAlias, overload
 
 import reference.manifests
 from gangproof.analysis.profiles.registry import SYSTEMS
 from gangproof.inputs.built_cluster import missing_names, name_warnings, normalised
-from gangproof.inputs.in_memory import rows_of
+from gangproof.inputs.in_memory import Table, rows_of
+from gangproof.inputs.objects import name_of_cluster, name_of_objects
 from gangproof.runtime.arguments import StrPath, check_choice
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster
@@ -23,7 +24,9 @@ from reference.manifests import LoadResult, System
 from reference.manifests.native.order import order_warnings
 from reference.parsing.pipes import pipes_read_once
 
-Input: TypeAlias = Cluster | LoadResult | StrPath | Sequence[StrPath]
+_Part: TypeAlias = Cluster | LoadResult | StrPath | Mapping[str, object] | Table
+Input: TypeAlias = _Part | Iterable[_Part]
+"""A cluster, a path, a Kubernetes object, a table of jobs, or a list of those."""
 RAY = "ray"
 """The policy of Ray's autoscaler, which reads node types and demand instead of a cluster."""
 
@@ -81,10 +84,11 @@ def asks_ray(source: Input, system: str | None, policy: str | None = None) -> bo
     return policy == RAY or (policy is None and system in (None, RAY) and is_ray_input(paths_of(source)))
 
 
+@pipes_read_once()
 def load(
-    *paths: StrPath, system: str | None = None, gang_seed: int = 1, shared_gpus: bool = False, single_pods: bool = False
+    *paths: Input, system: str | None = None, gang_seed: int = 1, shared_gpus: bool = False, single_pods: bool = False
 ) -> LoadResult:
-    """Read files, directories or ``-`` (standard input) into a ``cluster``, with ``warnings``.
+    """Read files, directories, ``-`` (standard input) or Kubernetes objects into a ``cluster``, with ``warnings``.
 
     The pods of an openb list are grouped into gangs by ``gang_seed``, unless ``single_pods`` is set. Their shares of a
     GPU are rounded up, unless ``shared_gpus`` is set.
@@ -145,8 +149,10 @@ def reading(
     ``uses_order`` is false for a caller that ignores the order of the gangs, or draws its own.
     """
     if not isinstance(source, Cluster | LoadResult):
-        with recognising_ray(paths := paths_of(source), system):
-            source = load(*paths, system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+        with pipes_read_once():
+            paths = paths_of(source)
+            with recognising_ray(paths, system):
+                source = load(paths, system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
     elif (system is not None or gang_seed != 1 or shared_gpus) and not isinstance(source, JobTable):
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
     cluster, warnings = (normalised(source), ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
@@ -168,23 +174,45 @@ def reading(
         raise
 
 
-def paths_of(source: Input) -> list[str]:
-    """Return one or more paths as strings."""
-    if isinstance(source, Cluster | LoadResult):
-        raise UsageError("this needs the paths of the input files, not a loaded cluster")
-    given: Any = source
-    if isinstance(given, dict):
-        raise UsageError("a cluster is a Cluster or the paths of files, not a dict; pass the JSON file's path")
-    is_single = isinstance(given, str) or rows_of(given) is not None or not isinstance(given, Iterable)
+def pieces_of(source: object) -> list[Any]:
+    """Return the paths, clusters, objects and tables in lists of any depth. YAML's empty documents are None."""
+    is_whole = isinstance(source, str | bytes | Mapping | Cluster | LoadResult) or rows_of(source) is not None
+    if is_whole or not isinstance(source, Iterable):
+        return [] if source is None else [source]
+    return [piece for part in source for piece in pieces_of(part)]
+
+
+def paths_of(source: object) -> list[str]:
+    """Return the paths from which the readers get this input. Use it within ``pipes_read_once``."""
+    pieces = pieces_of(source)
+    objects = [piece for piece in pieces if isinstance(piece, Mapping)]
     paths = []
-    for each in [given] if is_single else given:
-        if not isinstance(each, str | os.PathLike):
-            kinds = "paths of files, or where jobs are accepted, a pandas DataFrame or a list of dictionaries"
-            raise UsageError(f"this {type(each).__name__} is no input here; give {kinds}")
-        paths.append(os.fspath(each))
+    for piece in pieces:
+        if isinstance(piece, str | os.PathLike):
+            paths.append(os.fspath(piece))
+        elif isinstance(piece, Cluster):
+            paths.append(name_of_cluster(normalised(piece)))
+        elif isinstance(piece, LoadResult):
+            paths += _paths_of_loaded(piece)
+        elif rows_of(piece) is not None:
+            raise UsageError("a table of jobs cannot stand here; pass it to a function such as compare, with `nodes`")
+        elif not isinstance(piece, Mapping):
+            kinds = "a path, a Cluster, Kubernetes objects, or jobs as a DataFrame or a list of dictionaries"
+            raise UsageError(f"this {type(piece).__name__} is no input; give {kinds}")
+        elif piece is objects[0]:
+            paths.append(name_of_objects(objects))
     if not paths:
         raise UsageError("no input; give at least one file or directory")
     return paths
+
+
+def _paths_of_loaded(loaded: LoadResult) -> list[str]:
+    """Its own files know more than its cluster, such as the lines to patch. But they may have changed since."""
+    if loaded.sources and all(map(os.path.isfile, loaded.sources)):
+        with suppress(InputError):
+            if reference.manifests.load(loaded.sources).cluster == loaded.cluster:
+                return list(loaded.sources)
+    return [name_of_cluster(loaded.cluster, loaded.warnings)]
 
 
 def check_system(system: str | None) -> None:

@@ -18,6 +18,7 @@ from reference.cluster_tables.nodes import NodeTable, read_nodes
 from reference.cluster_tables.slurm_fields import SCONTROL, SQUEUE, refuse_other_output
 from reference.cluster_tables.slurm_nodes import is_slurm_nodes, read_slurm_nodes
 from reference.errors import InputError
+from reference.parsing.files import content_suffix
 from reference.parsing.tables import TableText
 from reference.parsing.unread_columns import mapped_fields
 from reference.simulation.traces.machine import EXAMPLE, cluster_of
@@ -35,11 +36,11 @@ def read_text(path: str) -> TableText:
     return text_of(path)
 
 
-def refuse_slurms_output(paths: Sequence[str]) -> None:
+def refuse_slurms_output(paths: Sequence[str], *, of_nodes: bool = False) -> None:
     """Raise InputError if one of these files, which we cannot read, is from ``squeue --json`` or the like."""
     for path in filter(os.path.isfile, paths):
         if os.access(path, os.R_OK):
-            refuse_other_output(path, Path(path).read_text(errors="replace"), SQUEUE)
+            refuse_other_output(path, Path(path).read_text(errors="replace"), SCONTROL if of_nodes else SQUEUE)
 
 
 def split_columns(columns: Mapping[str, str] | None) -> tuple[dict[str, str], dict[str, str]]:
@@ -91,10 +92,8 @@ def node_table(nodes: Any, columns: Mapping[str, str]) -> NodeTable:
 
 
 def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
-    if Path(path).is_dir() or Path(path).suffix.lower() in (".json", ".yaml", ".yml"):
-        if Path(path).is_file():
-            refuse_other_output(path, read_text(path).text, SCONTROL)
-        raise UsageError(f"`nodes` takes a table; give a cluster such as {path} as an input beside the jobs")
+    if Path(path).is_dir() or content_suffix(path) in (".json", ".yaml", ".yml"):
+        raise UsageError(f"`nodes` adds groups only to a table; give a cluster such as {path} without groups")
     source = read_text(path)
     if is_slurm_nodes(source.text) and not mapped_fields(columns):
         table = read_slurm_nodes(source.file, source.text)
@@ -109,7 +108,7 @@ def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
 
 def _nodes_of_groups(groups: Sequence[Any]) -> tuple[Node, ...]:
     if not all(isinstance(group, str) for group in groups):
-        kinds = "a file, a list of dictionaries, a DataFrame or a Cluster"
+        kinds = "a file, a DataFrame, a list of dictionaries, Kubernetes objects or a Cluster"
         raise UsageError(f"`nodes` must be like {EXAMPLE!r}, {kinds}")
     return cluster_of(groups).nodes
 

@@ -14,6 +14,7 @@ from typing import Final
 import reference.manifests
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.loading import Input, Loaded, paths_of
+from gangproof.inputs.objects import name_of_objects
 from gangproof.inputs.placement_settings import with_setting
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster, Effect
@@ -42,8 +43,10 @@ def config_of(options: Mapping[str, object] | None) -> str | None:
     """Return the file that the option ``config`` names. Raises UsageError."""
     if (config := (options or {}).get(CONFIG)) is None:
         return None
+    if isinstance(config, Mapping):
+        return name_of_objects([config], CONFIG)
     if not isinstance(config, str | os.PathLike) or config == "":
-        raise UsageError(f"the option config must be the path of a file, not {config!r}")
+        raise UsageError(f"the option config must be the path of a file, or its content as a mapping, not {config!r}")
     return str(os.fspath(config))
 
 

@@ -10,9 +10,10 @@ from pathlib import Path
 from typing import Any, TypeAlias
 
 from gangproof.inputs.in_memory import is_given
-from gangproof.inputs.kinds import Nodes, Table, parts_of, table_text
-from gangproof.inputs.loading import Input, JobTable, Loaded, reading
+from gangproof.inputs.kinds import Nodes, Table, cluster_in, parts_of, table_text
+from gangproof.inputs.loading import Input, JobTable, Loaded, pieces_of, reading
 from gangproof.inputs.node_reading import node_table, refuse_node_columns, split_columns
+from gangproof.inputs.objects import name_of_objects
 from gangproof.inputs.setups import Setups
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
@@ -23,10 +24,12 @@ from reference.cluster_tables.running import with_occupied
 from reference.cluster_tables.table_doubts import doubts_about_tables
 from reference.errors import InputError, InputWarning, sample
 from reference.manifests import System
+from reference.manifests.native.read import MARK
 from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
 from reference.parsing.tables import TableText
 from reference.simulation import Workload
+from reference.simulation.settings_file import FORMAT as SETTINGS_FORMAT
 from reference.simulation.settings_file import SettingsFile, read_settings
 from reference.simulation.traces import Trace
 from reference.simulation.traces.fit import size_warnings, with_cards
@@ -57,7 +60,7 @@ class SimulationInput:
         return self.trace is None and not self.given.generator.jobs
 
 
-def input_files(cluster: Input | Table | None, *others: Jobs | None) -> Iterator[Path]:
+def input_files(cluster: Input | Table | None, *others: object) -> Iterator[Path]:
     """Yield the files that these arguments name, also those in directories."""
     yield from (Path(each) for each in others if isinstance(each, str | os.PathLike) and each)
     given: Any = cluster.files if isinstance(cluster, JobTable) else cluster
@@ -70,7 +73,7 @@ def read_input(
     cluster: Input | Table | None,
     system: str | None,
     trace: Jobs | None,
-    settings: StrPath | None,
+    settings: StrPath | Mapping[str, object] | None,
     steps_per_second: int,
     throughputs: StrPath | Table | None,
     gpu_type: str | None,
@@ -93,7 +96,7 @@ def read_inputs(
     cluster: Input | Table | None,
     system: str | None,
     trace: Jobs | None,
-    settings: StrPath | None,
+    settings: StrPath | Mapping[str, object] | None,
     steps_per_second: int,
     throughputs: StrPath | Table | None,
     gpu_type: str | None,
@@ -106,15 +109,21 @@ def read_inputs(
     """
     if gpu_type is not None and throughputs is None:
         raise UsageError("`gpu_type` needs `throughputs`")
+    if isinstance(settings, Mapping):
+        settings = name_of_objects([{MARK: SETTINGS_FORMAT, **settings}], "settings")
     given = read_settings(None if settings is None else os.fspath(settings), 0)
+    of_cluster = cluster_in(nodes)
+    if of_cluster is not None:
+        cluster = pieces_of([of_cluster, cluster])
+        nodes = ()
     has_nodes = is_given(nodes)
     columns, node_columns = split_columns(columns)
     if not has_nodes:
         refuse_node_columns(node_columns)
     source, jobs = _cluster_and_jobs(cluster, trace, columns, expects_trace=has_nodes or bool(columns))
+    if source is not None and has_nodes:
+        raise UsageError("`nodes` takes the place of a cluster; to use the cluster's queues, give it Nodes instead")
     loaded = None if source is None else _loaded(source, system, has_trace=jobs is not None)
-    if loaded and has_nodes:
-        raise UsageError("`nodes` takes the place of a cluster; give only a trace with it")
     if not loaded and system is not None:
         raise UsageError("`system` needs a cluster; for a trace alone, name a policy")
     if not isinstance(jobs, TableText):
@@ -177,8 +186,8 @@ def _cluster_and_jobs(
     if jobs is None and parts.jobs is None and len(parts.paths) == 1:
         if expects_trace or _is_trace_in_json(parts.paths[0]):
             return None, table_text(parts.paths[0], columns)
-    if parts.jobs and (parts.cluster or jobs):
-        raise UsageError(f"{parts.jobs.file} is a trace; beside a cluster, give it as `trace`")
+    if parts.jobs and jobs:
+        raise UsageError(f"{parts.jobs.file} is a second trace; give only one")
     return parts.cluster, jobs or parts.jobs
 
 

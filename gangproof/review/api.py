@@ -9,7 +9,10 @@ from functools import partial
 from pathlib import Path
 
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
-from gangproof.inputs.loading import RAY, check_system, paths_of, policy_name
+from gangproof.inputs.in_memory import is_given
+from gangproof.inputs.job_table import paths_with_table
+from gangproof.inputs.kinds import Nodes
+from gangproof.inputs.loading import RAY, Input, check_system, paths_of, policy_name
 from gangproof.inputs.setups import without_config
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import one_setting, setting_text
@@ -46,13 +49,15 @@ DRAWS = 100
 @pipes_read_once()
 @shows_progress()
 def review_cluster(
-    *paths: StrPath,
+    *paths: Input,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
     output: StrPath | None = None,
     fixes: StrPath | None = None,
     policy: PolicyLike | None = None,
     options: Mapping[str, object] | None = None,
     objectives: Sequence[str] = (),
-    common: Sequence[StrPath] = (),
+    common: Input = (),
     require_pair: bool = False,
     time_limit: float = TIME_LIMIT,
     check_time_limit: float = CHECK_TIME_LIMIT,
@@ -77,7 +82,9 @@ def review_cluster(
     check_system(system)
     policy, options = one_setting(policy, options)
     policy = policy_name(policy, RAY)
-    inputs, shared, chosen = paths_of(paths), paths_of(common) if common else [], objectives_of(objectives)
+    inputs = paths_with_table(paths, nodes, columns, system)
+    shared = paths_of(common) if is_given(common) else []
+    chosen = objectives_of(objectives)
     if policy and options and without_config(policy, options) != options:
         command = shlex.join(
             ["gangproof", "compare", *inputs, *shared, "--policy", f"{policy}:{setting_text(options)}"]

@@ -58,7 +58,7 @@ def find_files(paths: Sequence[Path | str], *, with_output: bool = False) -> lis
     found: dict[Path, tuple[Path, bool]] = {}
     for path in map(Path, paths):
         try:
-            if path == STDIN:
+            if path == STDIN or path in kept_pipes():
                 found[path] = (path, True)
             elif path.is_dir() or (path.is_file() and is_archive(path)):
                 inside = _files_in(path, with_output)

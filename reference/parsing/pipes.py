@@ -1,8 +1,9 @@
-"""Keeps the content of standard input and of pipes for commands that read their input several times."""
+"""Keeps the content of standard input, of pipes and of objects in memory, which a command may read several times."""
 
 from __future__ import annotations
 
 import contextlib
+import itertools
 from collections.abc import Iterator
 from contextvars import ContextVar
 from pathlib import Path
@@ -23,3 +24,10 @@ def pipes_read_once() -> Iterator[None]:
 def kept_pipes() -> dict[Path, bytes]:
     """Return the store of the current context. Outside one, nothing is kept."""
     return _kept.get({})
+
+
+def keep_as_file(name: str, content: bytes) -> str:
+    """Return a path such as ``<name>``, or else ``<name 2>``, that has this content in the current context."""
+    kept = _kept.get()
+    paths = (f"<{name}>" if number == 1 else f"<{name} {number}>" for number in itertools.count(1))
+    return next(path for path in paths if kept.setdefault(Path(path), content) == content)

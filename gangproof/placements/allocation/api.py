@@ -5,12 +5,14 @@ from __future__ import annotations
 
 import bisect
 import random
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from itertools import accumulate
 
-from gangproof.inputs.loading import Input, load, paths_of, policy_name, reading
+from gangproof.inputs.job_table import with_given_table
+from gangproof.inputs.kinds import Nodes
+from gangproof.inputs.loading import Input, load, policy_name, reading
 from gangproof.placements.allocation.answer import AllocationCurves
 from gangproof.placements.compare.contenders import Row, with_common_rules
 from gangproof.placements.compare.workloads import Shapes, at_most, draw_shapes
@@ -23,6 +25,7 @@ from reference.cluster.features import RULES
 from reference.framework import PolicyLike, get_policy
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests import LoadResult
+from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.yardstick import with_guarantees
 
 PAPER_POLICIES = ("fgd", "gpu-best-fit", "gpu-dot-product", "gpu-random")
@@ -33,6 +36,7 @@ _FEW_GANGS = 200
 """Up to here, a run for each point of a curve takes a few seconds in all."""
 
 
+@pipes_read_once()
 @shows_progress()
 def allocation_curves(
     cluster: Input,
@@ -44,6 +48,8 @@ def allocation_curves(
     optimum: bool = False,
     gap: Fraction | float | str = "0.3%",
     time_limit: float = 60.0,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> AllocationCurves:
     """Submit the waiting gangs in random order, and random copies until ``demand`` % of the GPUs are requested.
 
@@ -58,8 +64,9 @@ def allocation_curves(
     seeds, demand = int(seeds), int(demand)
     given = names_of(policies) if isinstance(policies, str) else policies
     names = [policy_name(each) for each in (given if isinstance(given, Iterable) else [given])]
+    cluster = with_given_table(cluster, nodes, columns, None)
     if not isinstance(cluster, Cluster | LoadResult):
-        cluster = load(*paths_of(cluster), shared_gpus=True, single_pods=True)
+        cluster = load(cluster, shared_gpus=True, single_pods=True)
     with reading(cluster, None, uses_order=False) as loaded:
         gpu = gpu_resource(loaded.cluster.nodes) or "gpu"
         capacity = sum(node.capacity.amount(gpu) for node in loaded.cluster.nodes)

@@ -39,7 +39,7 @@ def compare_over_time(
     policies: PolicyLike | Iterable[PolicyWithOptions] | None = None,
     *,
     trace: Jobs | None = None,
-    settings: StrPath | None = None,
+    settings: StrPath | Mapping[str, object] | None = None,
     seed: int = 0,
     seeds: int = 1,
     options: Mapping[str, object] | None = None,

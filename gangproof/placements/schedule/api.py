@@ -23,7 +23,6 @@ from gangproof.output.rows import Row
 from gangproof.placements.policy_grid import one_setting
 from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
 from gangproof.placements.schedule.ray_answer import Autoscaled
-from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems.one_run import run_scheduler
@@ -89,7 +88,7 @@ def schedule(
 ) -> Scheduled: ...
 @overload
 def schedule(
-    cluster: StrPath | Sequence[StrPath],
+    cluster: Input,
     policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,

@@ -38,7 +38,7 @@ def simulate_cluster(
     order: str = "fifo",
     strict: bool = False,
     seed: int = 0,
-    settings: StrPath | None = None,
+    settings: StrPath | Mapping[str, object] | None = None,
     steps_per_second: int = 10,
     log: StrPath | None = None,
     system: str | None = None,

@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
-from gangproof.inputs.loading import asks_ray, check_system, paths_of
+from gangproof.inputs.job_table import paths_with_table
+from gangproof.inputs.kinds import Nodes
+from gangproof.inputs.loading import Input, asks_ray, check_system
 from gangproof.review.lint.answer import Linted
 from gangproof.review.lint.rules import Finding, Rule, cluster_findings, ray_findings
-from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.progress import shows_progress
 from reference.manifests import load
 from reference.parsing.pipes import pipes_read_once
 
 
 @shows_progress()
-def lint(*paths: StrPath, system: str | None = None) -> Linted:
+def lint(
+    *paths: Input, system: str | None = None, nodes: Nodes = (), columns: Mapping[str, str] | None = None
+) -> Linted:
     """Find gangs that cannot be admitted or that can deadlock."""
     check_system(system)
-    files = paths_of(paths)
     with pipes_read_once():
+        files = paths_with_table(paths, nodes, columns, system)
         if asks_ray(files, system):
             return _lint_ray(files)
         result = load([*files], require_nodes=False, system=system)

@@ -25,6 +25,8 @@ from gangproof.analysis.start_status import doubts_of, start_status
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, clock
+from gangproof.inputs.job_table import policy_for, with_given_table
+from gangproof.inputs.kinds import Nodes
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.output.answer import Answer, Json
@@ -114,6 +116,8 @@ def explain_pending(
     time_limit: float = 10.0,
     system: str | None = None,
     gang_seed: int = 1,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> PendingReport:
     """Explain why a gang is pending, whether waiting will help, and which changes make it fit.
 
@@ -123,6 +127,8 @@ def explain_pending(
     policy = policy_name(policy, RAY)
     if alone and (gang is None or policy or options):
         raise UsageError("`alone` needs a gang, and cannot be combined with `policy` or `options`")
+    cluster = with_given_table(cluster, nodes, columns, system)
+    policy = policy or policy_for(cluster)
     if policy == RAY or asks_ray(cluster, system, policy):
         if options or alone:
             raise UsageError("Ray's autoscaler does not support `options` or `alone`")

@@ -14,7 +14,9 @@ from gangproof.analysis.eviction_loops import eviction_loops
 from gangproof.analysis.losses import lost_in, uncertain_losses
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
-from gangproof.inputs.loading import check_system, paths_of, recognising_ray
+from gangproof.inputs.in_memory import is_given
+from gangproof.inputs.loading import Input, check_system, paths_of, recognising_ray
+from gangproof.inputs.objects import name_of_objects
 from gangproof.review.change import Change
 from gangproof.review.fixes.forecast import Forecast
 from gangproof.review.fixes.rollout import Rollout, Version
@@ -48,13 +50,13 @@ _MAY_BE_PENDING = "may be pending"
 @pipes_read_once()
 @shows_progress()
 def what_if(
-    *paths: StrPath,
-    submit: Sequence[StrPath] = (),
-    patches: Sequence[StrPath] = (),
+    *paths: Input,
+    submit: Input = (),
+    patches: Input = (),
     add_nodes: Mapping[str, int] | None = None,
     drain: Sequence[str] = (),
     gangs: Sequence[str] = (),
-    durations: StrPath | None = None,
+    durations: StrPath | Mapping[str, object] | None = None,
     moves: bool = False,
     may_wait: bool = False,
     no_evictions: bool = False,
@@ -75,7 +77,10 @@ def what_if(
     set ``time_limit``.
     """
     check_system(system)
-    inputs, manifests, files, drained, asked = paths_of(paths), *map(_texts, (submit, patches, drain, gangs))
+    inputs, drained, asked = paths_of(paths), _texts(drain), _texts(gangs)
+    manifests, files = (paths_of(given) if is_given(given) else [] for given in (submit, patches))
+    if isinstance(durations, Mapping):
+        durations = name_of_objects([durations], "durations")
     is_changed = bool(files or add_nodes or drained)
     _check_question(is_changed=is_changed, has_gangs=bool(manifests or asked), needs_gangs=bool(moves or durations))
     check_outputs((output, OutputKind.PAGE))
@@ -132,9 +137,8 @@ def _snapshot(inputs: Sequence[str], system: str | None, *, only_submits: bool) 
         if not (only_submits and source.collection.nodes):
             source = source.assembled(System(system) if system else None)
     if not source.has_settings or not source.collection.nodes:
-        raise InputError(
-            "the input must be a snapshot or manifests with nodes; `gangproof snapshot` makes one", "", inputs[0]
-        )
+        advice = "give Kubernetes objects or their files, which `gangproof snapshot` makes"
+        raise InputError(f"what-if edits the manifests of a cluster and its nodes; {advice}", "", inputs[0])
     return source
 
 

@@ -388,7 +388,7 @@ def test_a_dataframe_takes_groups_beside_it_and_gives_throughputs(table):
     rates = pd.DataFrame({"job_type": ["A"], "scale_factor": [1], "steps_per_second": [50]})
     result = gangproof.simulate_cluster(table("A\t100\t0\t1\n", "a.trace"), "first-fit", nodes=NODES, throughputs=rates)
     assert [job.ended for job in result.run.jobs] == [2000]
-    with pytest.raises(UserError, match="DataFrame is no input"):
+    with pytest.raises(UserError, match="needs nodes"):
         gangproof.explain_pending(rates)
 
 
