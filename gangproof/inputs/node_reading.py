@@ -20,7 +20,7 @@ from reference.cluster_tables.slurm_nodes import is_slurm_nodes, read_slurm_node
 from reference.errors import InputError
 from reference.parsing.files import content_suffix
 from reference.parsing.tables import TableText
-from reference.parsing.unread_columns import mapped_fields
+from reference.parsing.unread_columns import ignored_columns, mapped_fields
 from reference.simulation.traces.machine import EXAMPLE, cluster_of
 from reference.simulation.traces.read import text_of
 
@@ -96,7 +96,7 @@ def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
         raise UsageError(f"`nodes` adds groups only to a table; give a cluster such as {path} without groups")
     source = read_text(path)
     if is_slurm_nodes(source.text) and not mapped_fields(columns):
-        table = read_slurm_nodes(source.file, source.text)
+        table = read_slurm_nodes(source.file, source.text, ignored_columns(columns))
     else:
         try:
             table = read_nodes(source.file, source.text, columns)

@@ -37,7 +37,8 @@ from reference.manifests.quantity import is_gpu
 from reference.parsing import tables
 from reference.parsing.sheets import Sheet
 from reference.parsing.unread_columns import mapped_fields
-from reference.simulation.traces.read import STEPS_PER_SECOND, Trace, parse_trace
+from reference.simulation.traces.read import STEPS_PER_SECOND, parse_trace
+from reference.simulation.traces.rows import Trace
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from reference.cluster import MEMORY, PODS, VCORE
@@ -134,10 +134,10 @@ def field_of(meaning: Meaning) -> str:
     return "_".join([meaning.role.value, noun, *units])
 
 
-def likely_mapping(columns: Sequence[str], meanings: Collection[Meaning]) -> dict[str, str]:
-    """Guess the fields of unread ``columns`` from their names, for a message. The others have these ``meanings``."""
+def likely_mapping(columns: Sequence[str], all_columns: Sequence[str]) -> dict[str, str]:
+    """Guess the fields of unread ``columns`` from their names, for a message."""
     mapping: dict[str, str] = {}
-    taken = {(meaning.role, meaning.key) for meaning in meanings}
+    taken = {(meaning.role, meaning.key) for meaning in map(meaning_of, all_columns) if meaning}
     for column in columns:
         words = _words(column)
         roles = [role for role, known in _ROLE_WORDS.items() if any(re.fullmatch(known, word) for word in words)]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import functools
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping, Set
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from typing import Final, TypeAlias
 
@@ -34,7 +34,8 @@ from reference.cluster_tables.totals import without_totals
 from reference.errors import InputError, InputWarning, series, shorten
 from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import is_gpu
-from reference.parsing import harmless_columns, tables
+from reference.parsing import tables
+from reference.parsing.harmless_columns import OF_NODES, OF_POOLS
 from reference.parsing.sheets import Sheet, read_sheet
 from reference.parsing.unread_columns import (
     column_key,
@@ -90,20 +91,23 @@ class UnknownCapacity:
     nodes: Set[str]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, slots=True)
 class UnreadColumns:
-    """Labels that are not listed as harmless. ``likely`` has the field that some of them may be meant for."""
+    """The columns of nodes that are neither read nor harmless, unless a job selects them as labels."""
 
     file: str
     head: tables.Header
-    names: tuple[str, ...]
-    likely: Mapping[str, str]
+    names: Sequence[str]
+
+    @classmethod
+    def of(cls, sheet: Sheet, read: Collection[str], harmless: Set[str]) -> UnreadColumns:
+        """``harmless`` are keys."""
+        return cls(sheet.file, sheet.head, unread_columns(sheet.head, sheet.rows.items(), read, harmless))
 
     def warnings(self, used_by_jobs: Set[str]) -> list[InputWarning]:
-        """A label that a job selects is read after all."""
+        """Return a warning if any column is left."""
         names = [name for name in self.names if name not in used_by_jobs]
-        likely = {field: column for field, column in self.likely.items() if column in names}
-        return unread_warnings(self.file, self.head, names, likely, PREFIX)
+        return unread_warnings(self.file, self.head, names, likely_mapping(names, self.head.columns), PREFIX)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -206,11 +210,12 @@ class _Reader:
         self._sheet = sheet
         self._resolve_vendors()
         self._resolve_available()
-        unread = self._unread_columns()
+        pools = OF_POOLS if self._has_single_nodes else frozenset()
+        unread = UnreadColumns.of(sheet, self._meanings, OF_NODES | pools | self._ignored)
         if not any(meaning.role in (Role.TOTAL, Role.FREE) for meaning in self._meanings.values()):
-            problem = "no column says what a node has; name one gpus, cpus or memory_gib"
-            advice = f", or add {column_option(sheet.file, unread.likely, PREFIX)}" if unread.likely else ""
-            raise self._error(problem + advice)
+            likely = likely_mapping(unread.names, sheet.head.columns)
+            advice = f", or add {column_option(sheet.file, likely, PREFIX)}" if likely else ""
+            raise self._error(f"no column says what a node has; name one gpus, cpus or memory_gib{advice}")
         groups: list[tuple[int, Node, NodeUse]] = []
         for line, row in tables.records(sheet.file, sheet.as_csv(), sheet.head, set(sheet.head.columns) - {""}):
             if isinstance(row, int):
@@ -235,15 +240,6 @@ class _Reader:
             unread=unread,
             unknown_capacities=tuple(self._unknown_capacities(use)),
         )
-
-    def _unread_columns(self) -> UnreadColumns:
-        sheet = self._sheet
-        harmless = harmless_columns.OF_NODES | self._ignored
-        if self._has_single_nodes:
-            harmless |= harmless_columns.OF_POOLS
-        names = unread_columns(sheet.head, sheet.rows.values(), self._meanings, harmless)
-        likely = likely_mapping(names, self._meanings.values())
-        return UnreadColumns(file=sheet.file, head=sheet.head, names=tuple(names), likely=likely)
 
     @property
     def _has_single_nodes(self) -> bool:
@@ -395,10 +391,10 @@ class _Reader:
 
     def _remedy(self, column: str) -> str:
         """Return an option with which a column of amounts that has a bad cell can be read, if there is one."""
-        role, resource, _ = self._meanings[column]
+        role, resource, unit = self._meanings[column]
         if column in self._mapped:
             return ""
-        if resource == MEMORY:
+        if resource == MEMORY and not unit:
             return f"; if it is in GiB, add {self._option(f'{role.value}_memory_gib', column)}"
         return "" if self._is_certain(column) else f"; if it changes nothing, add {self._option('ignore', column)}"
 

@@ -27,10 +27,12 @@ from reference.cluster_tables.slurm_nodes import with_owners
 from reference.cluster_tables.slurm_requests import NO_ROOM, NotModelled, Request, Requests, Row, exclusive_to
 from reference.cluster_tables.states import JobState, job_state
 from reference.errors import InputError, InputWarning, sample, series, shorten
-from reference.parsing.unread_columns import unread_caveat
+from reference.parsing.harmless_columns import OF_SQUEUE
+from reference.parsing.sheets import Sheet
+from reference.parsing.unread_columns import foreign_columns
 from reference.simulation.traces.queues import leaves_by_name, leaves_for
-from reference.simulation.traces.read import Trace
-from reference.simulation.traces.slurm import SACCT, foreign_columns, is_sacct, sacct_rows
+from reference.simulation.traces.rows import Trace
+from reference.simulation.traces.slurm import SACCT, columns_beyond_sacct, is_sacct, sacct_rows
 from reference.simulation.traces.values import NoJob, is_unknown
 from reference.simulation.workload import Job, Workload
 
@@ -71,19 +73,18 @@ def is_squeue(text: str) -> bool:
 def read_slurm_jobs(file: str, text: str, cluster: Cluster, table: NodeTable, harmless: Set[str]) -> CurrentJobs | None:
     """Return None for another format, and for an accounting that has only ended jobs. Raises InputError."""
     if is_squeue(text):
-        return _Queue(file, dict(_squeue(file, text)), cluster, table, SQUEUE).jobs()
-    rows = _sacct(file, text) if is_sacct(text) else {}
-    if not rows:
+        sheet = slurm_sheet(file, text, ("JOBID", "TRES_ALLOC", "NODELIST(REASON)"), SQUEUE)
+        jobs = _Queue(file, dict(_squeue(file, sheet)), cluster, table, SQUEUE).jobs()
+        unread = foreign_columns(file, sheet.head, OF_SQUEUE | harmless)
+    elif is_sacct(text) and (rows := _sacct(file, text)):
+        jobs = _Queue(file, rows, cluster, table, SACCT).jobs()
+        unread = columns_beyond_sacct(file, text, harmless)
+    else:
         return None
-    jobs = _Queue(file, rows, cluster, table, SACCT).jobs()
-    unread = foreign_columns(file, text, harmless)
-    warnings = (*jobs.trace.warnings, *unread)
-    caveats = (*jobs.trace.caveats, *map(unread_caveat, unread))
-    return replace(jobs, trace=replace(jobs.trace, warnings=warnings, caveats=caveats))
+    return replace(jobs, trace=jobs.trace.with_doubts(unread))
 
 
-def _squeue(file: str, text: str) -> Iterator[tuple[int, Row]]:
-    sheet = slurm_sheet(file, text, ("JOBID", "TRES_ALLOC", "NODELIST(REASON)"), SQUEUE)
+def _squeue(file: str, sheet: Sheet) -> Iterator[tuple[int, Row]]:
     columns = sheet.head.columns
     if "JOBID" not in columns or not {"ST", "STATE"} & set(columns):
         raise lacking("the jobs have no JOBID or no STATE", SQUEUE, file, sheet.head.line)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Set
 from dataclasses import replace
 from typing import Final
 
@@ -16,7 +16,7 @@ from reference.cluster import MEMORY, VCORE, Node, Resources
 from reference.cluster.node import DEVICE
 from reference.cluster.omissions import Omission
 from reference.cluster_tables.hostlists import hosts_of
-from reference.cluster_tables.nodes import UNKNOWN_ROOM, Gres, NodeTable, NodeUse
+from reference.cluster_tables.nodes import UNKNOWN_ROOM, Gres, NodeTable, NodeUse, UnreadColumns
 from reference.cluster_tables.slurm_fields import (
     FEATURES_LABEL,
     GPU_SHARES,
@@ -33,6 +33,8 @@ from reference.cluster_tables.states import NodeState, node_state
 from reference.errors import InputError, InputWarning, sample, series, shorten
 from reference.manifests.openb import MODEL_LABEL
 from reference.parsing import tables
+from reference.parsing.harmless_columns import OF_NODES, OF_SINFO
+from reference.parsing.sheets import Sheet
 from reference.simulation.traces.machine import node_with
 from reference.simulation.traces.slurm import tres_fields
 from reference.simulation.traces.values import NoJob
@@ -67,8 +69,9 @@ def is_slurm_nodes(text: str) -> bool:
     return bool(_NODE_NAME.search(text[:4096]) or _SINFO_HEADER.search(text[:4096]))
 
 
-def read_slurm_nodes(file: str, text: str) -> NodeTable:
-    """Raises InputError, with the command to use if the output lacks something."""
+def read_slurm_nodes(file: str, text: str, ignored: Set[str]) -> NodeTable:
+    """The user has listed the ``ignored`` columns. Raises InputError, with the command that prints what is lacking."""
+    sheet = None if _NODE_NAME.search(text[:4096]) else slurm_sheet(file, text, _SINFO, SCONTROL)
     nodes: dict[str, Node] = {}
     uses: dict[str, NodeUse] = {}
     unread = defaultdict[str, list[str]](list)
@@ -76,7 +79,7 @@ def read_slurm_nodes(file: str, text: str) -> NodeTable:
     owners: dict[str, str] = {}
     releases: set[tuple[int, int]] = set()
     tres_has_gpus = False
-    for line, record in _scontrol(text) if _NODE_NAME.search(text[:4096]) else _sinfo(file, text):
+    for line, record in _sinfo(file, sheet) if sheet else _scontrol(text):
         needed = ("State", "Gres", "RealMemory") if "AllocMem" in record else ("State", "Gres")
         if missing := [field for field in needed if field not in record]:
             raise lacking(f"the nodes have no {series(missing)}", SCONTROL, file, line)
@@ -119,6 +122,7 @@ def read_slurm_nodes(file: str, text: str) -> NodeTable:
         tres_has_gpus=tres_has_gpus,
         slurm_releases=releases,
         gres=gres,
+        unread=UnreadColumns.of(sheet, _SINFO, OF_SINFO | OF_NODES | ignored) if sheet else None,
         notes=tuple(_unread_nodes(list(dict.fromkeys(names)), why, file) for why, names in unread.items()),
     )
     return with_owners(table, owners)
@@ -168,8 +172,7 @@ def _scontrol(text: str) -> Iterator[tuple[int, _Record]]:
     yield start, record
 
 
-def _sinfo(file: str, text: str) -> Iterator[tuple[int, _Record]]:
-    sheet = slurm_sheet(file, text, _SINFO, SCONTROL)
+def _sinfo(file: str, sheet: Sheet) -> Iterator[tuple[int, _Record]]:
     for line, cells in sheet.rows.items():
         row = dict(zip(sheet.head.columns, cells, strict=True))
         record = {field: row[column] for column, field in _SINFO.items() if column in row}

@@ -22,9 +22,9 @@ from reference.cluster.resources import MEMORY, VCORE, Resources
 from reference.errors import InputWarning, series
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field, ManifestError
-from reference.parsing.harmless_columns import OF_JOBS, OF_NODES, OF_TENANTS
+from reference.parsing.harmless_columns import OF_JOBS, OF_NODES, OF_OPENB, OF_TENANTS
 from reference.parsing.tables import cells_by_line, header, rows, whole_number
-from reference.parsing.unread_columns import column_keys, unread_caveat, unread_columns
+from reference.parsing.unread_columns import unread_caveat, unread_columns
 
 NODE_COLUMNS: Final = ("sn", "cpu_milli", "memory_mib", "gpu")
 POD_COLUMNS: Final = ("name", "cpu_milli", "memory_mib", "num_gpu")
@@ -43,7 +43,6 @@ _OPTIONAL: Final = ("model", "gpu_milli", "gpu_spec", "creation_time", "deletion
 _SPOT_NODE_COLUMNS: Final = ("node_name", "gpu_model", "gpu_capacity_num", "cpu_num")
 """The node list of Alibaba's spot GPU trace, which has no memory."""
 _KNOWN: Final = (*NODE_COLUMNS, *_SPOT_NODE_COLUMNS, *POD_COLUMNS, *_OPTIONAL)
-UNUSED_OF_PODS: Final = column_keys("qos pod_phase")
 _MIB: Final = 2**20
 _MAX_NUMBER: Final = 10**12
 
@@ -196,8 +195,8 @@ def _number(row: Field, column: str, default: int | None = None) -> int:
 def report_unread_columns(table: Table, notices: Notices) -> None:
     """Put every gang in doubt if someone has added a column, such as ``used_gpus``, that is not harmless."""
     head = header(table.text, _KNOWN)
-    cells = (cells for _, cells in cells_by_line(table.file, table.text, head))
-    harmless = OF_NODES if table.is_nodes else OF_JOBS | OF_TENANTS | UNUSED_OF_PODS
+    cells = cells_by_line(table.file, table.text, head)
+    harmless = OF_NODES if table.is_nodes else OF_JOBS | OF_TENANTS | OF_OPENB
     if unread := unread_columns(head, cells, _KNOWN, harmless):
         text = f"openb's lists have no column {series(unread)}, so it is not read; remove it"
         text += ", or give the table as --nodes" if table.is_nodes else ""

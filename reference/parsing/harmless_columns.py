@@ -1,7 +1,7 @@
 """The columns that we do not read and that change no answer. ``unread_columns`` has the rule that uses them.
 
 A name belongs here only if it is harmless in every meaning that people give it. So ``type``, ``size`` and ``nodes`` are
-missing. Case, spaces and underscores do not matter. The public formats list their own columns beside their readers.
+missing. Case, spaces and underscores do not matter.
 """
 
 from __future__ import annotations
@@ -68,3 +68,55 @@ OF_NODES: Final = _OF_ANY_TABLE | column_keys(
 
 OF_POOLS: Final = column_keys("pool node_pool node_group partition cluster")
 """These are harmless if the rows are plainly single nodes. Otherwise a row may add up a whole pool."""
+
+# The public formats. These lists hold only in a file of their own format.
+
+OF_OPENB: Final = column_keys("qos pod_phase")
+
+OF_HELIOS: Final = column_keys(
+    "user jobname type state queue gpu_time fail_time stop_time mem_per_pod_GB shared_mem_per_pod"
+)
+"""With those of Acme. Their ``queue`` is the wait."""
+
+OF_SACCT: Final = column_keys(
+    """
+    Account AdminComment AssocID AveCPU AveCPUFreq AveDiskRead AveDiskWrite AvePages AveRSS AveVMSize BlockID Cluster
+    Comment ConsumedEnergy ConsumedEnergyRaw Container CPUTime CPUTimeRAW DBIndex DerivedExitCode ExitCode Extra
+    FailedNode Flags GID Group JobName Layout Licenses MaxDiskRead MaxDiskReadNode MaxDiskReadTask MaxDiskWrite
+    MaxDiskWriteNode MaxDiskWriteTask MaxPages MaxPagesNode MaxPagesTask MaxRSS MaxRSSNode MaxRSSTask MaxVMSize
+    MaxVMSizeNode MaxVMSizeTask McsLabel MinCPU MinCPUNode MinCPUTask NTasks OriginalSLUID OverSubscribe Planned
+    PlannedCPU PlannedCPURAW QOSRAW QOSREQ Reason ReqCPUFreq ReqCPUFreqGov ReqCPUFreqMax ReqCPUFreqMin ReqReservation
+    ReservationId Reserved Restarts ResvCPU ResvCPURAW SegmentSize SLUID StdErr StdIn StdOut SubmitLine SystemComment
+    SystemCPU TotalCPU TRESUsageInAve TRESUsageInMax TRESUsageInMaxNode TRESUsageInMaxTask TRESUsageInMin
+    TRESUsageInMinNode TRESUsageInMinTask TRESUsageInTot TRESUsageOutAve TRESUsageOutMax TRESUsageOutMaxNode
+    TRESUsageOutMaxTask TRESUsageOutMin TRESUsageOutMinNode TRESUsageOutMinTask TRESUsageOutTot UID User UserCPU WCKey
+    WCKeyID WorkDir
+    """
+)
+
+OF_SQUEUE: Final = column_keys(
+    """
+    ACCOUNT ACCRUE_TIME ACTIVE_SIBLINGS ACTIVE_SIBLINGS_RAW ADMIN_COMMENT ALLOC_NODES ALLOC_SID ARRAY_JOB_ID
+    ARRAY_TASK_ID ASSOC_ID BATCH_FLAG BOARDS_PER_NODE BURST_BUFFER BURST_BUFFER_STATE CLUSTER CLUSTER_FEATURES COMMAND
+    COMMENT CONTAINER CONTAINERID CONTIGUOUS CORES_PER_SOCKET CORE_SPEC CPUS CPUS_PER_TASK CPUS_PER_TRES CPU_FREQ
+    CRON_JOB DEADLINE DELAY_BOOT DEPENDENCY DERIVED_EC ELIGIBLE_TIME END_TIME EXCLUSIVE EXC_NODES EXC_NODES_BY_INX
+    EXEC_HOST EXIT_CODE FEATURES GRES GROUP HET_JOB_ID HET_JOB_ID_SET HET_JOB_OFFSET JOBID LAST_SCHED_EVAL LICENSES
+    LICENSES_ALLOC MAX_CPUS MAX_NODES MCSLABEL MEM_PER_TRES MIN_CPUS MIN_MEMORY MIN_TMP_DISK NAME NETWORK NICE NODELIST
+    NODELIST(REASON) NODES NODE_BY_INDEX NODE_INDEX NTASKS_PER_BOARD NTASKS_PER_CORE NTASKS_PER_NODE NTASKS_PER_SOCKET
+    NUM_CPUS ORIGIN ORIGIN_RAW OVER_SUBSCRIBE PARTITION PENDING_TIME PREEMPT_TIME PREFER PRIORITY PROFILE QOS REASON
+    REBOOT REQUEUE REQ_NODES REQ_NODES_BY_INX REQ_SWITCH RESERVATION RESERVED_PORTS RESIZE_TIME RESTART_COUNT RUNTIME
+    S:C:T SCHEDNODES SEGMENT_SIZE SLUID SOCKETS_PER_BOARD SOCKETS_PER_NODE ST START_TIME STATE STDERR STDIN STDOUT
+    SUBMIT_TIME SYSTEM_COMMENT TASKS THREADS_PER_CORE TIME TIME_LEFT TIME_LIMIT TIME_MIN TRES_ALLOC TRES_BIND TRES_FREQ
+    TRES_PER_JOB TRES_PER_NODE TRES_PER_SOCKET TRES_PER_TASK UID USER VIABLE_SIBLINGS VIALBLE_SIBLINGS_RAW WAIT4SWITCH
+    WCKEY WORK_DIR
+    """
+)
+"""All that it prints for jobs, in its own spelling. Its field Reason shows when another keeps a job waiting."""
+
+OF_SINFO: Final = column_keys(
+    """
+    ACTIVE_FEATURES ALLOCNODES AVAIL CLUSTER COMMENT CORES CPUS(A/I/O/T) CPU_LOAD DEFAULTTIME EXTRA FREE_MEM GROUPS
+    JOB_SIZE MAX_CPUS_PER_NODE NODES NODES(A/I) NODES(A/I/O/T) NODE_ADDR OVERSUBSCRIBE PORT PREEMPT_MODE PRIO_JOB_FACTOR
+    PRIO_TIER REASON RESERVATION ROOT S:C:T SOCKETS THREADS TIMELIMIT TIMESTAMP TMP_DISK USER WEIGHT
+    """
+)

@@ -50,9 +50,9 @@ def mapped_fields(mapping: Mapping[str, str]) -> dict[str, str]:
 
 
 def unread_columns(
-    head: tables.Header, rows: Iterable[Sequence[str]], read: Collection[str], harmless: Collection[str]
+    head: tables.Header, rows: Iterable[tuple[int, Sequence[str]]], read: Collection[str], harmless: Collection[str]
 ) -> list[str]:
-    """Return the columns that have a value, but are not ``read`` and whose keys are not ``harmless``.
+    """Return the columns with a value in the numbered ``rows`` that are not ``read``, and not ``harmless`` by key.
 
     A column without a name goes by its number. If it is the first, it is the index that pandas and R write.
     """
@@ -63,7 +63,7 @@ def unread_columns(
         if not (column in read or is_index or column_key(name) in harmless):
             suspects[index] = name
     empty = set(suspects)
-    for cells in rows if suspects else ():
+    for _, cells in rows if suspects else ():
         empty -= {index for index in empty if index < len(cells) and cells[index].lower() not in _NO_VALUE}
         if not empty:
             break
@@ -87,6 +87,13 @@ def unread_warnings(
     listed = ",".join(re.sub(r"[\s,=()]+", "_", column).strip("_") for column in columns)  # so it needs no quotes
     text += f". If {'it changes' if is_one else 'they change'} nothing, add "
     return [InputWarning(text + column_option(file, {IGNORE: listed}, prefix), file, max(head.line, 1))]
+
+
+def foreign_columns(file: str, head: tables.Header, known: Collection[str]) -> list[InputWarning]:
+    """Warn of the columns whose keys are not ``known``, whatever their cells. In Slurm's outputs, those may shift."""
+    return unread_warnings(
+        file, head, [column for column in head.columns if column and column_key(column) not in known]
+    )
 
 
 def column_option(file: str, mapping: Mapping[str, str], prefix: str = "") -> str:

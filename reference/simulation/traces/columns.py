@@ -20,7 +20,7 @@ from reference.manifests.openb import GPU, MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces import values
 from reference.simulation.traces.gpu_models import GpuModels
-from reference.simulation.traces.rows import NO_REQUEST, Converted, Row, Submission, convert, whole_row
+from reference.simulation.traces.rows import NO_REQUEST, Row, Submission, Trace, convert, whole_row
 from reference.simulation.traces.values import MEMORY_UNITS, PROCESSOR_UNITS, TIME_UNITS, NoJob, Unreadable
 
 _INSTANTS: Final = ("arrival", "start", "end")
@@ -103,7 +103,7 @@ def find_header(text: str, names: Collection[str], least: int = 3) -> tables.Hea
 
 def read_layout(
     file: str, rows: Iterable[tuple[int, Row | int]], layout: Layout, cluster: Cluster, delimiter: str
-) -> Converted:
+) -> Trace:
     """Return the jobs of the numbered ``rows``. Raises InputError."""
     gangs = _Gangs(layout, cluster)
     numbers = [column.name for name, column in layout.columns.items() if len(FIELDS[name]) > 1 or name == "members"]
@@ -129,6 +129,7 @@ def read_layout(
         is_sorted=layout.is_sorted,
         is_log=layout.is_log,
         keeps_queues=layout.keeps_queues,
+        may_be_empty=layout.has_only_jobs,
     )
     if missing := sorted(gangs.missing_models):
         column = layout.columns["gpu_model"].name

@@ -13,7 +13,7 @@ from reference.errors import sample
 from reference.framework.fragmentation import gpu_resource
 from reference.simulation import Settings
 from reference.simulation.engine import is_oversized
-from reference.simulation.traces.read import Trace
+from reference.simulation.traces.rows import Trace
 from reference.simulation.workload import Workload
 
 

@@ -14,7 +14,7 @@ from reference.errors import InputError
 from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.manifests.quantity import INT64_MAX
 from reference.simulation.clock import MS_PER_SECOND
-from reference.simulation.traces.rows import Converted, Submission, convert
+from reference.simulation.traces.rows import Submission, Trace, convert
 from reference.simulation.traces.throughputs import Throughputs
 from reference.simulation.traces.values import Unreadable, count, thousandths
 
@@ -47,7 +47,7 @@ def _columns(text: str) -> tuple[str, ...] | None:
     return COLUMNS if is_job or tuple(map(str.strip, cells)) == COLUMNS else None
 
 
-def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Throughputs | int) -> Converted:
+def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Throughputs | int) -> Trace:
     """Return the jobs in file order, at their own rates or at one. Raises InputError if no node has a GPU."""
     gpu = gpu_resource(cluster.nodes)
     if gpu is None:

@@ -11,11 +11,12 @@ from typing import Final
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.framework.fragmentation import DEVICE
-from reference.manifests.openb import POD_COLUMNS, UNUSED_OF_PODS
+from reference.manifests.openb import POD_COLUMNS
 from reference.parsing import tables
-from reference.parsing.unread_columns import column_keys, unread_columns, unread_warnings
+from reference.parsing.harmless_columns import OF_HELIOS, OF_OPENB
+from reference.parsing.unread_columns import unread_columns, unread_warnings
 from reference.simulation.traces.columns import Column, Layout, read_layout
-from reference.simulation.traces.rows import Converted, Row
+from reference.simulation.traces.rows import Row, Trace
 from reference.simulation.traces.values import NoJob, Unreadable, count, instant, thousandths
 
 _HELIOS: Final = {
@@ -28,10 +29,6 @@ _HELIOS: Final = {
     "total_cpus": Column("cpu_num"),
     "queue": Column("vc"),
 }
-_UNUSED_OF_HELIOS: Final = column_keys(
-    "user jobname type state queue gpu_time fail_time stop_time mem_per_pod_GB shared_mem_per_pod"
-)
-"""With those of Acme. Their ``queue`` is the wait."""
 _SPOT: Final = {
     "name": Column("job_name"),
     "arrival": Column("submit_time", "s"),
@@ -58,12 +55,12 @@ def _has(text: str, names: Collection[str]) -> bool:
     return set(names) <= set(tables.header(text, names).columns)
 
 
-def _read(file: str, text: str, cluster: Cluster, layout: Layout, harmless: Set[str], *more: str) -> Converted:
+def _read(file: str, text: str, cluster: Cluster, layout: Layout, harmless: Set[str], *more: str) -> Trace:
     """``more`` are the columns that only ``layout.prepare`` reads."""
     names = [*layout.names, *more]
     head = tables.header(text, names)
     found = read_layout(file, tables.records(file, text, head, names), layout, cluster, head.delimiter)
-    rows = (cells for _, cells in tables.cells_by_line(file, text, head))
+    rows = tables.cells_by_line(file, text, head)
     return found.with_doubts(unread_warnings(file, head, unread_columns(head, rows, names, harmless)))
 
 
@@ -72,9 +69,9 @@ def is_helios(text: str) -> bool:
     return _has(text, ("job_id", "gpu_num", "cpu_num", "node_num", "submit_time", "duration"))
 
 
-def read_helios(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
+def read_helios(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trace:
     """Return a gang for each job, with a pod for each of its nodes. Raises InputError."""
-    return _read(file, text, cluster, Layout(_HELIOS, _subtract_wait), harmless | _UNUSED_OF_HELIOS, "end_time")
+    return _read(file, text, cluster, Layout(_HELIOS, _subtract_wait), harmless | OF_HELIOS, "end_time")
 
 
 def _subtract_wait(row: Row) -> None:
@@ -90,7 +87,7 @@ def is_spot(text: str) -> bool:
     return _has(text, ("job_name", "cpu_request", "gpu_request", "worker_num", "submit_time", "duration"))
 
 
-def read_spot(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
+def read_spot(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trace:
     """Return a gang of workers for each job, on nodes of its GPU model if nodes name theirs. Raises InputError."""
 
     def prepare(row: Row) -> None:
@@ -104,7 +101,7 @@ def is_openb(text: str) -> bool:
     return _has(text, POD_COLUMNS)
 
 
-def read_openb_pods(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
+def read_openb_pods(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trace:
     """Return a job for each pod. It runs as long as it was bound, or until its deletion if it never was."""
     if not _has(text, ("name", "creation_time", "deletion_time")):
         raise InputError("a pod list without times", "the columns creation_time and deletion_time", file, 1)
@@ -123,6 +120,6 @@ def read_openb_pods(file: str, text: str, cluster: Cluster, harmless: Set[str]) 
         row.update(lifetime=str(max(lifetime, 1)), gpu_milli=str(gpus * share))
 
     layout = Layout(_OPENB, prepare, has_dates=False, is_sorted=True, task_group="pods")
-    found = _read(file, text, cluster, layout, harmless | UNUSED_OF_PODS, "num_gpu", "scheduled_time", "deletion_time")
+    found = _read(file, text, cluster, layout, harmless | OF_OPENB, "num_gpu", "scheduled_time", "deletion_time")
     note = f"{len(never_bound)} pods never ran: they are assumed to run from their creation to their deletion"
     return found.with_warning(note, file) if never_bound else found

@@ -6,11 +6,10 @@ column is read or harmless.
 
 from __future__ import annotations
 
+import difflib
 import re
 from collections.abc import Collection, Sequence
 from typing import Final
-
-from reference.errors import is_typo
 
 _RESOURCE_WORDS: Final = {
     "gpus": "gpu|accelerator",
@@ -23,6 +22,8 @@ _COUNT: Final = re.compile(
     r"|(n|num|numberof)?(pods?|replicas?|workers?|members?|nodes|instances|tasks|machines|servers)"
     r"|(pod|replica|worker|member|node|instance|task)s?(count|num)"
 )
+_SIMILAR: Final = 0.85
+"""This ratio of difflib allows one slip in a name of seven letters."""
 _NO_REQUEST: Final = re.compile("type|model|name|util|hours|time|(gpu|v)(mem|ram)")
 
 
@@ -50,9 +51,8 @@ def likely_mapping(columns: Sequence[str], fields: Collection[str]) -> dict[str,
 def _likely_field(column: str, fields: Collection[str]) -> tuple[str, str]:
     """Return the field, and the suffix for its unit."""
     letters = _letters(column)
-    for field in fields:
-        if letters == _letters(field) or is_typo(letters, _letters(field)):
-            return field, ":GiB" if "memory" in field else ""
+    if spellings := difflib.get_close_matches(column.lower(), list(fields), n=1, cutoff=_SIMILAR):
+        return spellings[0], ":GiB" if "memory" in spellings[0] else ""
     if is_like_count(column):
         return "members", ""
     usual = resource_column_like(column)

@@ -15,7 +15,7 @@ from reference.errors import InputError, InputWarning, series
 from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
-from reference.simulation.traces.read import Trace
+from reference.simulation.traces.rows import Trace
 
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 MAX_NODES: Final = 100_000
@@ -121,7 +121,7 @@ def without_other_resources(trace: Trace, cluster: Cluster, file: str, of_nodes:
         note += f"; skipped {skipped:,} of {len(trace.workload.jobs):,} jobs that ask for nothing else"
     warnings = (*trace.warnings, InputWarning(note, file))
     workload = replace(trace.workload, jobs=jobs)
-    return Trace(workload, warnings, skipped=trace.skipped + skipped, has_cards=trace.has_cards, caveats=trace.caveats)
+    return replace(trace, workload=workload, warnings=warnings, skipped=trace.skipped + skipped, root=None, lines=())
 
 
 def _names(resources: Iterable[str]) -> str:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Set
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from pathlib import Path
 
-from reference.cluster import Caveat, Cluster
+from reference.cluster import Cluster
 from reference.errors import InputError, InputWarning, sample
 from reference.parsing import harmless_columns
 from reference.parsing.archives import is_archive, members
-from reference.parsing.document import Field, ManifestError, json_field
+from reference.parsing.document import ManifestError, json_field
 from reference.parsing.files import decode, read_with_encoding
 from reference.parsing.memory import collector_paused
 from reference.parsing.tables import TableText
@@ -21,42 +21,14 @@ from reference.simulation.traces.gavel import is_gavel, may_be_any_table, read_g
 from reference.simulation.traces.gpu_logs import is_helios, is_openb, is_spot, read_helios, read_openb_pods, read_spot
 from reference.simulation.traces.native import read_native_trace
 from reference.simulation.traces.queues import leaves_by_name, new_leaf, with_queues_of
-from reference.simulation.traces.rows import Converted
+from reference.simulation.traces.rows import Trace
 from reference.simulation.traces.slurm import is_sacct, is_sacct_without_header, missing_header, read_sacct
 from reference.simulation.traces.swf import is_swf, read_swf
 from reference.simulation.traces.tables import is_table, read_table
 from reference.simulation.traces.throughputs import Throughputs
-from reference.simulation.workload import Job, Problem, Workload
+from reference.simulation.workload import Job, Workload
 
 STEPS_PER_SECOND = 10
-
-
-@dataclass(frozen=True, slots=True)
-class Trace:
-    """A workload and its warnings. ``root`` (JSON) and ``lines`` (a table) give the positions for errors."""
-
-    workload: Workload
-    warnings: tuple[InputWarning, ...] = ()
-    root: Field | None = None
-    skipped: int = 0
-    """The number of rows that cannot be jobs."""
-    has_cards: bool = False
-    """Whether the format says that a fraction of a GPU is a share of one card."""
-    lines: tuple[int, ...] = field(default=(), kw_only=True)
-    """The line of each job, if the format is a table."""
-    caveats: tuple[Caveat, ...] = field(default=(), kw_only=True)
-    """They are about the rows and columns that may matter, but are not read."""
-
-    def error(self, problem: Problem, file: str) -> InputError:
-        """Return the error for ``problem``, with its position in the file."""
-        if self.root is not None:
-            place = self.root.list_of(problem.part)[problem.number]
-            for key in problem.path:
-                place = place.child(key, place.mapping().get(key))
-            return place.error(problem.EXPECTED, problem.text)
-        if self.lines and problem.part == "jobs":
-            return InputError(problem.text, problem.EXPECTED, file, self.lines[problem.number], where=problem.path[-1])
-        return InputError(problem.text, problem.EXPECTED, file, where=problem.where)
 
 
 def read_trace(
@@ -101,11 +73,11 @@ def parse_trace(
     with collector_paused():
         if is_own:
             found = read_table(file, text, cluster, mapping, reads_times=reads_times, has_queues=has_queues)
-            trace = _converted(found, has_cards=not fields.keys().isdisjoint(AMOUNTS))
+            trace = replace(found, has_cards=not fields.keys().isdisjoint(AMOUNTS))
         elif throughputs is None:
             trace = _read_format(file, text, cluster, steps_per_second, harmless_in_logs(mapping))
         else:
-            trace = _converted(read_gavel_with(file, text, cluster, throughputs))
+            trace = read_gavel_with(file, text, cluster, throughputs)
     takes_any = is_own and not has_queues
     trace = replace(trace, workload=_in_leaf_queues(trace.workload, cluster, takes_any=takes_any))
     for problem in trace.workload.problems(with_queues_of(trace.workload, cluster) if takes_any else cluster):
@@ -167,35 +139,24 @@ def is_trace(text: str) -> bool:
     return any(has(text) for has in formats)
 
 
-def _converted(found: Converted, *, has_cards: bool = False) -> Trace:
-    return Trace(
-        found.workload,
-        found.warnings,
-        skipped=found.skipped,
-        has_cards=has_cards,
-        lines=found.lines,
-        caveats=found.caveats,
-    )
-
-
 def _read_format(file: str, text: str, cluster: Cluster, steps_per_second: int, harmless: Set[str]) -> Trace:
     if _is_json(text):
         root = json_field(text, file)
         return Trace(read_native_trace(root), root=root)
     if is_openb(text):
-        return _converted(read_openb_pods(file, text, cluster, harmless), has_cards=True)
+        return replace(read_openb_pods(file, text, cluster, harmless), has_cards=True)
     if is_helios(text):
-        return _converted(read_helios(file, text, cluster, harmless))
+        return read_helios(file, text, cluster, harmless)
     if is_spot(text):
-        return _converted(read_spot(file, text, cluster, harmless), has_cards=True)
+        return replace(read_spot(file, text, cluster, harmless), has_cards=True)
     if is_sacct(text):
-        return _converted(read_sacct(file, text, cluster, harmless))
+        return read_sacct(file, text, cluster, harmless)
     if is_swf(text):
-        return _converted(read_swf(file, text, cluster))
+        return read_swf(file, text, cluster)
     if is_gavel(text):
         assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
         found = read_gavel_with(file, text, cluster, steps_per_second)
-        return _converted(found.with_warning(assumed, file))
+        return found.with_warning(assumed, file)
     if is_sacct_without_header(text):
         raise missing_header(file)
     expected = "a trace (SWF, sacct, Helios, Acme, Alibaba's spot GPU jobs, openb, Gavel, or gangproof's JSON), "

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Final, TypeVar
 
 from reference.cluster import Application, Caveat, Cluster, Effect, TaskGroup
 from reference.errors import InputError, InputWarning, shorten
+from reference.parsing.document import Field
 from reference.parsing.unread_columns import unread_caveat
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
 from reference.simulation.traces.values import Ambiguous, NoJob, Unreadable, refuse_grouped_digits
-from reference.simulation.workload import Job, Workload
+from reference.simulation.workload import Job, Problem, Workload
 
 R = TypeVar("R")
 Row = dict[str, str]
@@ -35,26 +36,42 @@ class Submission:
 
 
 @dataclass(frozen=True, slots=True)
-class Converted:
-    """A workload, and the number of rows that are not in it."""
+class Trace:
+    """A workload and its warnings. ``root`` (JSON) and ``lines`` (a table) give the positions for errors."""
 
     workload: Workload
-    warnings: tuple[InputWarning, ...]
-    skipped: int
-    lines: tuple[int, ...] = ()
-    """The line of each job."""
-    caveats: tuple[Caveat, ...] = ()
+    warnings: tuple[InputWarning, ...] = ()
+    root: Field | None = None
+    skipped: int = 0
+    """The number of rows that cannot be jobs."""
+    has_cards: bool = False
+    """Whether the format says that a fraction of a GPU is a share of one card."""
+    lines: tuple[int, ...] = field(default=(), kw_only=True)
+    """The line of each job, if the format is a table."""
+    caveats: tuple[Caveat, ...] = field(default=(), kw_only=True)
+    """They are about the rows and columns that may matter, but are not read."""
 
-    def with_warning(self, text: str, file: str) -> Converted:
+    def error(self, problem: Problem, file: str) -> InputError:
+        """Return the error for ``problem``, with its position in the file."""
+        if self.root is not None:
+            place = self.root.list_of(problem.part)[problem.number]
+            for key in problem.path:
+                place = place.child(key, place.mapping().get(key))
+            return place.error(problem.EXPECTED, problem.text)
+        if self.lines and problem.part == "jobs":
+            return InputError(problem.text, problem.EXPECTED, file, self.lines[problem.number], where=problem.path[-1])
+        return InputError(problem.text, problem.EXPECTED, file, where=problem.where)
+
+    def with_warning(self, text: str, file: str) -> Trace:
         """Return the same with one more warning."""
         return replace(self, warnings=(*self.warnings, InputWarning(text, file)))
 
-    def with_doubts(self, warnings: Sequence[InputWarning]) -> Converted:
+    def with_doubts(self, warnings: Sequence[InputWarning]) -> Trace:
         """Return the same with these warnings about columns, which put every job in doubt."""
         caveats = (*self.caveats, *map(unread_caveat, warnings))
         return replace(self, warnings=(*self.warnings, *warnings), caveats=caveats)
 
-    def with_assumption(self, text: str, file: str) -> Converted:
+    def with_assumption(self, text: str, file: str) -> Trace:
         """Return the same with a way in which the jobs differ from those of the log. The answer lists it."""
         caveat = Caveat("trace", text, effects=Effect.NONE)
         return replace(self.with_warning(text, file), caveats=(*self.caveats, caveat))
@@ -118,7 +135,8 @@ def convert(
     is_sorted: bool = False,
     is_log: bool = True,
     keeps_queues: bool = False,
-) -> Converted:
+    may_be_empty: bool = False,
+) -> Trace:
     """Return the jobs of the numbered ``rows``. With dates, time starts at the first. Raises InputError for no job.
 
     With ``keeps_queues``, a job's queue is the text of its row, which the cluster need not have.
@@ -142,14 +160,14 @@ def convert(
             name += f"@line-{line}"
         found[name], lines[name] = job, line
     warnings = skipped.warnings(len(found))
-    if not found:
+    if not (found or may_be_empty):
         raise InputError("the table has no jobs", "", file, 1)
     if repeats:
         text = f"{len(repeats):,} of {len(found):,} jobs repeat an earlier name, this one first; each is a separate job"
         warnings += (InputWarning(text, file, repeats[0]),)
     if is_sorted:
         found = dict(sorted(found.items(), key=lambda each: each[1].arrival))
-    start = min(job.arrival for job in found.values()) if has_dates else 0
+    start = min((job.arrival for job in found.values()), default=0) if has_dates else 0
     named = leaves_by_name(cluster)
     others = round_robin_queues(cluster)
     tenants = {job.tenant for job in found.values() if job.tenant}
@@ -162,7 +180,7 @@ def convert(
         application = Application(name, queue, job.task_groups, number, job.weight, priority=job.priority)
         durations = (job.duration,) * len(job.task_groups)
         jobs.append(Job(application, job.arrival - start, durations, requested_ms=job.requested))
-    return Converted(
+    return Trace(
         Workload(tuple(jobs)),
         warnings,
         skipped=skipped.causes.total(),

@@ -13,9 +13,10 @@ from typing import Final
 from reference.cluster import Cluster
 from reference.errors import InputError, InputWarning
 from reference.parsing import tables
-from reference.parsing.unread_columns import column_keys, unread_columns, unread_warnings
+from reference.parsing.harmless_columns import OF_SACCT
+from reference.parsing.unread_columns import column_key, foreign_columns
 from reference.simulation.traces.columns import Column, Layout, find_header, read_layout
-from reference.simulation.traces.rows import Converted, Row
+from reference.simulation.traces.rows import Row, Trace
 from reference.simulation.traces.sacct_rows import sacct_records
 from reference.simulation.traces.values import NoJob, Unreadable, amount, count, is_unknown
 from reference.simulation.workload import Job, Workload
@@ -58,22 +59,6 @@ _NAMES: Final = (
     *(column.name for each in _CHOICES.values() for column in each),
     *(*_TRES, "AllocGRES", "State", "NodeList", "Exclusive", *_IGNORED, *_RANKS),
 )
-_UNUSED: Final = column_keys(
-    """
-    Account AdminComment AssocID AveCPU AveCPUFreq AveDiskRead AveDiskWrite AvePages AveRSS AveVMSize BlockID Cluster
-    Comment ConsumedEnergy ConsumedEnergyRaw Container CPUTime CPUTimeRAW DBIndex DerivedExitCode ExitCode Extra
-    FailedNode Flags GID Group JobName Layout Licenses MaxDiskRead MaxDiskReadNode MaxDiskReadTask MaxDiskWrite
-    MaxDiskWriteNode MaxDiskWriteTask MaxPages MaxPagesNode MaxPagesTask MaxRSS MaxRSSNode MaxRSSTask MaxVMSize
-    MaxVMSizeNode MaxVMSizeTask McsLabel MinCPU MinCPUNode MinCPUTask NTasks OriginalSLUID OverSubscribe Planned
-    PlannedCPU PlannedCPURAW QOSRAW QOSREQ Reason ReqCPUFreq ReqCPUFreqGov ReqCPUFreqMax ReqCPUFreqMin ReqReservation
-    ReservationId Reserved Restarts ResvCPU ResvCPURAW SegmentSize SLUID StdErr StdIn StdOut SubmitLine SystemComment
-    SystemCPU TotalCPU TRESUsageInAve TRESUsageInMax TRESUsageInMaxNode TRESUsageInMaxTask TRESUsageInMin
-    TRESUsageInMinNode TRESUsageInMinTask TRESUsageInTot TRESUsageOutAve TRESUsageOutMax TRESUsageOutMaxNode
-    TRESUsageOutMaxTask TRESUsageOutMin TRESUsageOutMinNode TRESUsageOutMinTask TRESUsageOutTot UID User UserCPU WCKey
-    WCKeyID WorkDir
-    """
-)
-"""The other columns that sacct can print."""
 _FIXED_WIDTH: Final = re.compile(r".*\bJobID.*\n-+( -+)+ *\n")
 _JOB_ID: Final = re.compile(r"[0-9]+([_+.]\S+)?")
 _TIME_OR_STATE: Final = re.compile(
@@ -117,14 +102,12 @@ def sacct_rows(file: str, text: str) -> Iterable[tuple[int, Row | int]]:
     return sacct_records(text, head, _NAMES) if is_unquoted else tables.records(file, text, head, _NAMES)
 
 
-def foreign_columns(file: str, text: str, harmless: Set[str]) -> list[InputWarning]:
+def columns_beyond_sacct(file: str, text: str, harmless: Set[str]) -> list[InputWarning]:
     """Return a warning if someone has added a column that sacct does not print, and that is not ``harmless``."""
-    head = find_header(text, _NAMES)
-    rows = [head.columns]  # free text may shift the cells, so every column with a name counts as filled
-    return unread_warnings(file, head, unread_columns(head, rows, _NAMES, harmless | _UNUSED))
+    return foreign_columns(file, find_header(text, _NAMES), {*map(column_key, _NAMES), *OF_SACCT, *harmless})
 
 
-def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Converted:
+def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trace:
     """Return the jobs that have ended, without their steps. Raises InputError."""
     head = find_header(text, _NAMES)
     columns = {field: each for field, some in _CHOICES.items() for each in reversed(some) if each.name in head.columns}
@@ -148,7 +131,7 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Co
         )
     for note in rows.notes():
         found = found.with_assumption(note, file)
-    found = found.with_doubts(foreign_columns(file, text, harmless))
+    found = found.with_doubts(columns_beyond_sacct(file, text, harmless))
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
 
 

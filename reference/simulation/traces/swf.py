@@ -9,7 +9,7 @@ from typing import Final
 
 from reference.cluster import VCORE, Cluster, Resources, TaskGroup
 from reference.parsing import tables
-from reference.simulation.traces.rows import Converted, Submission, convert
+from reference.simulation.traces.rows import Submission, Trace, convert
 from reference.simulation.traces.values import NoJob, Unreadable, count, estimate, thousandths
 
 _FIELDS: Final = 18
@@ -39,7 +39,7 @@ def processors_of(text: str) -> int | None:
     return None
 
 
-def read_swf(file: str, text: str, cluster: Cluster) -> Converted:
+def read_swf(file: str, text: str, cluster: Cluster) -> Trace:
     """Return the jobs in file order. Raises InputError if there is none."""
     parts: dict[str, list[list[str]]] = {}
     summarised: set[str] = set()

@@ -45,7 +45,7 @@ from reference.simulation.traces.columns import (
 )
 from reference.simulation.traces.gpu_models import GpuModels, models_in
 from reference.simulation.traces.lookalikes import likely_mapping
-from reference.simulation.traces.rows import Converted, Row, has_queue_rules
+from reference.simulation.traces.rows import Row, Trace, has_queue_rules
 from reference.simulation.traces.swf import is_swf, swf_lines
 
 _PLAIN: Final = ("name", "members", "min_members", "topology", "queue", "weight", "node_selector", "tolerations")
@@ -70,12 +70,12 @@ class _Table:
     text: str
     head: tables.Header
 
-    def rows(self) -> Iterator[list[str]]:
-        return (cells for _, cells in tables.cells_by_line(self.file, self.text, self.head))
+    def rows(self) -> Iterator[tuple[int, list[str]]]:
+        return tables.cells_by_line(self.file, self.text, self.head)
 
     def cells(self, column: str) -> set[str]:
         index = self.head.columns.index(column)
-        return {cells[index] for cells in self.rows() if index < len(cells)}
+        return {cells[index] for _, cells in self.rows() if index < len(cells)}
 
     def error(self, text: str) -> InputError:
         return InputError(text, "", self.file, max(self.head.line, 1))
@@ -89,7 +89,7 @@ def is_table(text: str) -> bool:
 
 def read_table(
     file: str, text: str, cluster: Cluster, mapping: Mapping[str, str], *, reads_times: bool, has_queues: bool
-) -> Converted:
+) -> Trace:
     """Return the jobs in file order. Without ``has_queues``, they may name any queue. Raises InputError."""
     given = parse_columns(mapped_fields(mapping))
     mapped = {field: column for field, column in given.items() if reads_times or field not in TIMES}
@@ -262,15 +262,16 @@ class _Cells:
                 row[column] = "0"
             elif not row[column].isdigit():
                 row[column] = values.without_unit(row[column], column, resource, unit)
-        if self._members:
+        if self._members and not row[self._members].lstrip("0").isdigit():
             if not self._layout.is_log:
                 values.refuse_unit(row[self._members], self._members)
             row[self._members] = str(values.whole(row[self._members] or "1", self._members, 1))
         for column in self._in_base_units:
-            values.whole(row[column], column)
+            if not row[column].isdigit():
+                values.whole(row[column], column)
 
 
-def _with_wrong_units(found: Converted, table: _Table, layout: Layout, cluster: Cluster) -> Converted:
+def _with_wrong_units(found: Trace, table: _Table, layout: Layout, cluster: Cluster) -> Trace:
     """A column in base units whose amounts are all tiny is probably in whole units. Only a log is still answered."""
     groups = [group for gang in found.workload.gangs() for group in gang.task_groups] if layout.requests else []
     for resource, (column, unit) in layout.requests.items():

@@ -138,6 +138,14 @@ def test_a_public_format_is_in_doubt_only_with_a_column_that_it_lacks(tmp_path, 
     assert not doubts(wider, columns={"ignore": ["copies"]})
 
 
+@pytest.mark.parametrize(("of_jobs", "of_nodes"), [("WCKEY", "CPU_LOAD"), ("COPIES", "CPU_LOAD"), ("WCKEY", "TAKEN")])
+def test_slurms_outputs_are_in_doubt_only_with_a_column_that_slurm_does_not_print(scheduled, of_jobs, of_nodes):
+    jobs = f"JOBID|STATE|REASON|NODES|TRES_ALLOC|{of_jobs}\n1|PENDING|Priority|1|cpu=2,node=1,gres/gpu=1|2\n"
+    nodes = f"NODELIST|STATE|CPUS|GRES|GRES_USED|{of_nodes}\nn1|idle|64|gpu:8|gpu:0|2\n"
+    assert bool(scheduled(jobs, nodes).doubts) == ((of_jobs, of_nodes) != ("WCKEY", "CPU_LOAD"))
+    assert not scheduled(jobs, nodes, columns={"ignore": of_jobs, "nodes.ignore": of_nodes}).doubts
+
+
 def test_a_list_of_openb_as_a_cluster_is_in_doubt_with_another_column(tmp_path):
     (tmp_path / "pods.csv").write_text(OPENB)
     for column, is_decided in [("rack", True), ("used_gpus", False)]:
