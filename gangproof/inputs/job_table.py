@@ -123,7 +123,8 @@ def _on_cluster(loaded: Loaded, jobs: TableText, columns: Mapping[str, str] | No
 def _assembled(loaded: Loaded, table: NodeTable, jobs: TableText, columns: Mapping[str, str]) -> JobTable:
     from reference.cluster_tables.assembly import assemble
 
-    read = assemble(loaded.cluster, table, jobs, columns)
+    with jobs.naming_the_encoding():
+        read = assemble(loaded.cluster, table, jobs, columns)
     return JobTable(
         read.cluster,
         warnings=(*map(InputWarning, loaded.warnings), *read.warnings),

@@ -99,7 +99,8 @@ def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
         table = read_slurm_nodes(source.file, source.text, ignored_columns(columns))
     else:
         try:
-            table = read_nodes(source.file, source.text, columns)
+            with source.naming_the_encoding():
+                table = read_nodes(source.file, source.text, columns)
         except InputError:
             refuse_other_output(source.file, source.text, SCONTROL)
             raise
@@ -114,6 +115,6 @@ def _nodes_of_groups(groups: Sequence[Any]) -> tuple[Node, ...]:
 
 
 def refuse_node_columns(columns: Mapping[str, str]) -> None:
-    """Raise UsageError if there are any."""
-    if columns:
-        raise UsageError(f"the field {PREFIX}{min(columns)} needs a table as `nodes`")
+    """Raise UsageError if any field is mapped."""
+    if fields := mapped_fields(columns):
+        raise UsageError(f"the field {PREFIX}{min(fields)} needs a table as `nodes`")

@@ -146,7 +146,8 @@ def read_inputs(
             found, cluster = Trace(jobs), own.cluster
         else:
             rates = None if of_rates is None else read_throughputs(of_rates.file, of_rates.text, own.cluster, gpu_type)
-            found = parse_trace(file, text, own.cluster, steps_per_second, rates, columns, has_queues=bool(loaded))
+            with jobs.naming_the_encoding():
+                found = parse_trace(file, text, own.cluster, steps_per_second, rates, columns, has_queues=bool(loaded))
             cluster = with_queues_of(found.workload, own.cluster)
         of_tables = list(doubts_about_tables(of_nodes, of_jobs, found.workload))
         if has_nodes and not given.settings.autoscaler:

@@ -115,7 +115,8 @@ def _activity_of(sheet: Sheet, table: NodeTable, columns: Mapping[str, str]) -> 
     of_states = state_column(sheet, columns)
     is_about_present = of_nodes or "state" in columns or table.states_use or table.is_strict
     if not is_about_present:
-        stated = set(map(job_state, sheet.column(of_states).values())) if of_states else set()
+        words = sheet.column(of_states).values() if of_states else ()
+        stated = {JobState.WAITING if is_blank(word) else job_state(word) for word in words}
         return _Activity(columns={of_states}) if stated in ({JobState.WAITING}, {JobState.ENDED}) else _Activity()
     cells = sheet.column(of_nodes) if of_nodes else {}
     hosts = {line: cell for line, cell in cells.items() if not is_blank(cell)}

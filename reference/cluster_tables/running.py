@@ -95,7 +95,9 @@ def with_running(cluster: Cluster, table: NodeTable, jobs: Sequence[_Job], file:
         for number, (group, host) in enumerate(placed):
             held[host] += group.min_resource
             if lacking := _beyond(held[host], room[host]):
-                problem = f"{gang.name} overfills {host}, which has too little {resource_name(lacking[0])}"
+                is_unknown = any(host in own.nodes and own.resource in lacking for own in table.unknown_capacities)
+                has = "has no figure for its" if is_unknown else "has too little"
+                problem = f"{gang.name} overfills {host}, which {has} {resource_name(lacking[0])}"
                 raise InputError(problem, "", file, where.line)
             name = f"{gang.name}-{number}" if len(placed) > 1 else gang.name
             pods.append(_pod(gang, group, f"{name}@line-{where.line}" if name in taken else name, host))

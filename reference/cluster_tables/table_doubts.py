@@ -14,7 +14,7 @@ from reference.cluster import Application, Caveat, Effect, Node, TaskGroup
 from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable
 from reference.errors import InputWarning, sample
 from reference.manifests.quantity import is_gpu
-from reference.parsing.tables import TableText
+from reference.parsing.tables import TableText, encoding_note
 from reference.parsing.unread_columns import unread_caveat
 from reference.simulation.workload import Workload
 
@@ -62,8 +62,7 @@ def _may_use(gang: Application, resource: str, nodes: Sequence[Node]) -> bool:
 
 def _about_encoding(file: str, encoding: str, gangs: Sequence[Application]) -> Iterator[Caveat]:
     """Another code page would give other letters, but the same ASCII."""
-    text = f"the file is not Unicode, so its encoding is assumed to be {encoding}; save it as UTF-8"
-    warning = str(InputWarning(text, file))
+    warning = str(InputWarning(encoding_note(encoding), file))
     yield Caveat(_ENCODING, warning, effects=Effect.NONE)
     for gang in gangs:
         if not all(word.isascii() for group in gang.task_groups for word in _matched_words(group)):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import csv
 import re
 from collections.abc import Collection, Iterator, Sequence
@@ -9,6 +10,7 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Final
 
+from reference.errors import InputError
 from reference.parsing.document import Field, ManifestError, row_field
 
 _TOTALS: Final = frozenset({"total", "totals", "grand total"})
@@ -29,6 +31,21 @@ class TableText:
     text: str
     assumed_encoding: str = ""
     """If the file is not Unicode, the encoding in which we have read it."""
+
+    @contextlib.contextmanager
+    def naming_the_encoding(self) -> Iterator[None]:
+        """An error that shows garbled letters must say where they come from."""
+        try:
+            yield
+        except InputError as error:
+            if self.assumed_encoding and not error.cause.isascii():
+                error.message = f"{error.cause}; {encoding_note(self.assumed_encoding)}"
+            raise
+
+
+def encoding_note(encoding: str) -> str:
+    """Return what an answer says about an assumed encoding."""
+    return f"the file is not Unicode, so its encoding is assumed to be {encoding}; save it as UTF-8"
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,11 +16,10 @@ from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.simulation.traces.rows import Trace
+from reference.simulation.traces.values import DEVICE_NAME
 
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 MAX_NODES: Final = 100_000
-_DEVICE: Final = re.compile(r"gpu|(gres|[\w-]+(\.[\w-]+)+)/.+")
-"""Such as ``gpu``, ``example.com/fpga`` or Slurm's ``gres/nvme``."""
 _SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
 
 
@@ -103,7 +102,7 @@ def without_other_resources(trace: Trace, cluster: Cluster, file: str, of_nodes:
     if asked and asked.isdisjoint(named):
         problem = f"the jobs ask only for {_names(asked)}, which the nodes do not have"
         raise InputError("; ".join(dict.fromkeys([problem, *(caveat.text for caveat in of_nodes)])), "", file)
-    if not (others := {name for name in asked - named if not _DEVICE.fullmatch(name)}):
+    if not (others := {name for name in asked - named if not DEVICE_NAME.fullmatch(name)}):
         return trace
 
     def reduced(group: TaskGroup) -> TaskGroup:

@@ -59,8 +59,6 @@ USUAL: Final = {
 """The field and the unit of each usual column. Of two columns for one field, the first here is read."""
 _OF_MODELS: Final = ("gpumodel", "gputype", "gpuproduct", "accelerator", "acceleratortype", "model")
 """The keys of the usual columns for the field ``gpu_model``."""
-_DEVICE_COLUMN: Final = re.compile(r"(gres|[\w-]+(\.[\w-]+)+)/.+")
-"""Such as ``example.com/fpga`` or Slurm's ``gres/nvme``."""
 _MIB: Final = 2**20
 
 
@@ -100,13 +98,17 @@ def read_table(
 
     ignored = ignored_columns(mapping) | {column_key(column.name) for column in given.values()}
     free = [column for column in table.head.columns if column_key(column) not in ignored]
+    is_foreign = not mapped.keys().isdisjoint(AMOUNTS)  # such as the export of another system, with its own habits
+    of_resources = [name for name in free if name in resources or values.DEVICE_NAME.fullmatch(name)]
+    if is_foreign:  # there, a cpu of 128 need not be in thousandths, nor a topology of 2x4 a label
+        free = [name for name in free if name not in (*of_resources, "topology", "weight")]
+        of_resources = []
     columns = _usual_columns(free, mapped, offered, reads_times=reads_times) | mapped
     columns = _with_gpu_model(table, free, columns, GpuModels.of(cluster))
-    requests = _requests(table, [name for name in free if name in resources or _DEVICE_COLUMN.fullmatch(name)])
+    requests = _requests(table, of_resources)
     taken = {_resource_of(field, cluster) for field in columns if field in AMOUNTS}
     requests = {resource: request for resource, request in requests.items() if resource not in taken}
 
-    is_foreign = not mapped.keys().isdisjoint(AMOUNTS)  # such as the export of another system, with its own habits
     layout = Layout(
         columns,
         requests=requests,

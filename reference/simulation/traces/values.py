@@ -30,6 +30,8 @@ MEMORY_UNITS: Final[dict[str, Unit]] = {
     **{f"{prefix}iB": 1024**power for power, prefix in enumerate("KMGT", 1)},
 }
 PROCESSOR_UNITS: Final[dict[str, Unit]] = {"": 1000, "percent": 10, "milli": 1}
+DEVICE_NAME: Final = re.compile(r"gpu|(gres|[\w-]+(\.[\w-]+)+)/.+")
+"""Such as ``gpu``, ``example.com/fpga`` or Slurm's ``gres/nvme``."""
 
 _MAX_AMOUNT: Final = 2**60
 _NUMBER: Final = re.compile(r"[+-]?([0-9]{1,20}([.,][0-9]{0,20})?|\.[0-9]{1,20})([eE][+-]?[0-9]{1,2})?")

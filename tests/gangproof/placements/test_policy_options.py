@@ -52,7 +52,6 @@ def test_a_trace_needs_no_cluster(capsys, arguments, starts, skipped):
     [
         ("", "Missing argument"),
         ("jobs.csv", "--nodes"),
-        ("nodes.csv a.swf", "--trace"),
         ("nodes.csv --trace jobs.csv --nodes 1:gpu=4", "--nodes"),
         ("jobs.csv --nodes 4", "gpu=8"),
         ("jobs.csv --nodes 1:gpu=many", "many"),

@@ -21,10 +21,11 @@ name,cpu_milli,memory_mib,num_gpu,gpu_milli,qos,pod_phase,creation_time,deletion
 p,1,9,1,1000,LS,Failed,0,9
 """
 READ = {
-    "members": 2, "cpus": 40, "memory_gib": 300, "memory_mib": 300_000, "cpu": 40_000, "memory": 2**38, "weight": 5,
-    "priority_value": 7, "queue": "ml", "node_selector": "rack=n2", "tolerations": "spot",
-    "gpu_model": "H100", "GPU Type": "H100", "accelerator": "H100", "model": "H100", "example.com/fpga": 1,
+    "members": 2, "cpus": 40, "memory_gib": 300, "memory_mib": 300_000, "priority_value": 7, "queue": "ml", "node_selector": "rack=n2", "tolerations": "spot",
+    "gpu_model": "H100", "GPU Type": "H100", "accelerator": "H100", "model": "H100",
 }  # fmt: skip
+READ_IN_OUR_OWN = {"cpu": 40_000, "memory": 2**38, "weight": 5, "example.com/fpga": 1}
+"""Another system may mean something else by these."""
 NOT_READ = {
     "replicas": 2, "memebrs": 2, "workers": 2, "tp": 2, "# Nodes": 2, "pods": 2, "array": "1-4", "min_available": 1,
     "priority": 7, "qos": "high", "cores": 40, "Memory (GB)": 300, "vram": 80, "disk": 900, "tokens/s": 3.5,
@@ -52,10 +53,10 @@ def answer(function, mapping, more, ignore=None):
 @pytest.mark.parametrize("function", [gangproof.schedule, gangproof.simulate_cluster])
 def test_each_deciding_column_of_jobs_is_read_or_in_doubt(function, mapping):
     _, plain = answer(function, mapping, {})
-    for column, cell in READ.items():
+    for column, cell in (READ if mapping else READ | READ_IN_OUR_OWN).items():
         result, gang = answer(function, mapping, {column: cell})
         assert (gang != plain, result.doubts) == (True, {}), column
-    for column, cell in NOT_READ.items():
+    for column, cell in (NOT_READ | READ_IN_OUR_OWN | {"topology": "2x4"} if mapping else NOT_READ).items():
         result, gang = answer(function, mapping, {column: cell})
         assert gang == plain
         assert any(repr(column) in doubt for doubt in result.doubts.values()), column
@@ -169,6 +170,9 @@ def test_text_in_an_assumed_encoding_is_a_doubt_for_the_jobs_that_match_it(tmp_p
     result = gangproof.schedule(tmp_path / "jobs.csv", nodes=[{"gpus": 8, "site": "Юг"}])
     assert list(result.doubts) == ["a"]
     assert "1252" in str(result)
+    (tmp_path / "jobs.csv").write_bytes("name,Юг\na,1\n".encode(encoding))
+    with pytest.raises(gangproof.UserError, match="1252"):
+        gangproof.schedule(tmp_path / "jobs.csv", nodes="1:gpu=8", columns={"gpus": "Юг"})
 
 
 @pytest.mark.parametrize("name", ["a.yaml.xz", "a.yaml.bz2", "a.YAML.zst", "a.yaml.gz", "a.txt.xz"])
