@@ -19,7 +19,7 @@ from reference.parsing.memory import collector_paused
 from reference.parsing.tables import TableText
 
 if TYPE_CHECKING:
-    from reference.cluster_tables.nodes import NodeTable
+    from reference.cluster_tables.node_table import NodeTable
 
 _EXAMPLE: Final = "8:gpu=8,cpu=96"
 _POLICY_WITHOUT_CLUSTER: Final = "kubernetes"
@@ -113,7 +113,7 @@ def _on_nodes(nodes: Any, jobs: TableText, columns: Mapping[str, str] | None) ->
 def _on_cluster(loaded: Loaded, jobs: TableText, columns: Mapping[str, str] | None) -> JobTable:
     """Let the jobs wait behind any gangs of the cluster."""
     from gangproof.inputs.node_reading import refuse_node_columns, split_columns
-    from reference.cluster_tables.nodes import NodeTable
+    from reference.cluster_tables.node_table import NodeTable
 
     of_jobs, of_nodes = split_columns(columns)
     refuse_node_columns(of_nodes)

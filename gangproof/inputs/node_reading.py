@@ -14,7 +14,8 @@ from gangproof.runtime.errors import UsageError
 from reference.cluster import Node
 from reference.cluster_tables.added_nodes import with_added
 from reference.cluster_tables.node_columns import PREFIX
-from reference.cluster_tables.nodes import NodeTable, read_nodes
+from reference.cluster_tables.node_table import NodeTable
+from reference.cluster_tables.nodes import read_nodes
 from reference.cluster_tables.slurm_fields import SCONTROL, SQUEUE, refuse_other_output
 from reference.cluster_tables.slurm_nodes import is_slurm_nodes, read_slurm_nodes
 from reference.errors import InputError

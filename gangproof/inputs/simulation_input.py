@@ -19,7 +19,7 @@ from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster
 from reference.cluster.omissions import Omission
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.node_table import NodeTable
 from reference.cluster_tables.running import with_occupied
 from reference.cluster_tables.table_doubts import doubts_about_tables
 from reference.errors import InputError, InputWarning, sample

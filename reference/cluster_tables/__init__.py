@@ -1,6 +1,6 @@
 """Reads a cluster as it is now from a table of nodes and a table of jobs, or from Slurm's commands.
 
-    nodes, slurm_nodes    what each node has, and what the table says is in use
+    nodes, slurm_nodes    what each node has, and what the table says is in use; both give a ``node_table``
     jobs, slurm_jobs      the waiting jobs, and the running ones with their nodes
     running               binds the running jobs, and keeps the rest of each node's use as a total
     slurm_doubts          finds the jobs about which Slurm's outputs say too little

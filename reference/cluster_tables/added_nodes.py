@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from reference.cluster import Node
 from reference.cluster.amounts import resource_name, show
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.node_table import NodeTable
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL
 from reference.errors import InputError, InputWarning, series
 from reference.framework.fragmentation import gpu_resource
@@ -28,7 +28,7 @@ def with_added(table: NodeTable, nodes: Sequence[Node]) -> NodeTable:
         largest |= {name: max(amount, largest.get(name, 0)) for name, amount in capacity.items() if not is_gpu(name)}
     labels = _usual_labels(with_gpus)
     partitions = {name for node in table.nodes for name in node.labels.get(PARTITION_LABEL, "").split(",") if name}
-    if table.slurm_command and partitions:
+    if table.slurm.command and partitions:
         labels[PARTITION_LABEL] = ",".join(sorted(partitions))
     added = []
     assumed: set[str] = set()

@@ -14,7 +14,7 @@ from reference.cluster.omissions import Omission, caveats_of
 from reference.cluster.reasons import CaveatCode
 from reference.cluster_tables.job_columns import ACTIVITY_FIELDS
 from reference.cluster_tables.jobs import CurrentJobs, read_jobs
-from reference.cluster_tables.nodes import NodeTable, Note
+from reference.cluster_tables.node_table import NodeTable, Note
 from reference.cluster_tables.running import with_running
 from reference.cluster_tables.slurm_doubts import with_doubts
 from reference.cluster_tables.slurm_fields import SQUEUE, refuse_other_output
@@ -99,7 +99,7 @@ def _with_jobs(cluster: Cluster, jobs: CurrentJobs, source: TableText) -> Assemb
     table, trace, file = jobs.table, jobs.trace, source.file
     if not (trace.workload.jobs or jobs.slurm):
         raise InputError("the table has no jobs", "", file)
-    is_slurm = bool(jobs.slurm or table.slurm_command)
+    is_slurm = bool(jobs.slurm or table.slurm.command)
     nodes = (replace(node, labels={HOSTNAME: node.name, **node.labels}) if is_slurm else node for node in table.nodes)
     cluster = with_queues_of(trace.workload, replace(cluster, nodes=tuple(nodes)))
     of_tables = list(doubts_about_tables(table, source, trace.workload))

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Set
 from typing import Final
 
 from reference.cluster_tables.hostlists import hosts_of
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.node_table import NodeTable
 from reference.errors import InputError
 from reference.parsing.sheets import Sheet, read_sheet
 from reference.parsing.unread_columns import column_key, ignored_columns, mapped_fields

@@ -27,7 +27,7 @@ from reference.cluster_tables.job_columns import (
     plain_name,
     state_column,
 )
-from reference.cluster_tables.nodes import NodeTable, Note
+from reference.cluster_tables.node_table import NodeTable, Note
 from reference.cluster_tables.running import Whereabouts
 from reference.cluster_tables.slurm_doubts import SlurmQueue
 from reference.cluster_tables.states import JobState, job_state

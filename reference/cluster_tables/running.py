@@ -37,7 +37,7 @@ from reference.cluster.node import DEVICE
 from reference.cluster.omissions import Omission
 from reference.cluster.owners import UNLISTED
 from reference.cluster.status import GangState, GangStatus
-from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable, NodeUse, Note
+from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable, NodeUse, Note
 from reference.cluster_tables.states import NodeState
 from reference.errors import InputError, InputWarning, plural, sample
 from reference.manifests.quantity import is_gpu
@@ -121,7 +121,7 @@ def _on_these_nodes(
     """Skip the jobs on other nodes, as when the user has picked one pool. In a typed file, such a name is a slip."""
     here = [(gang, where) for gang, where in jobs if not nodes.isdisjoint(where.hosts)]
     elsewhere = [f"{gang.name} on {where.hosts[0]}" for gang, where in jobs if nodes.isdisjoint(where.hosts)]
-    may_skip = table.slurm_command or (here and not table.is_strict)
+    may_skip = table.slurm.command or (here and not table.is_strict)
     if not (elsewhere and may_skip):
         return jobs, []
     warning = InputWarning(f"skipped the jobs that run on other nodes: {sample(elsewhere, 3)}", file)
@@ -249,7 +249,7 @@ def _with_pod_for_each_node(
     for host in hosts:
         request = dict(total(part.piece * part.counts[host] for part in parts))
         request |= {name: own // len(hosts) for name, own in whole.min_resource.items() if not _is_in_pieces(name)}
-        used = table.use[host].used if table.slurm_command else {}
+        used = table.use[host].used if table.slurm.command else {}
         for name in (name for name in used.keys() & request.keys() if not is_gpu(name)):
             request[name] = min(request[name], used[name] - held[host].amount(name))
         hosts_by_request[Resources({name: amount for name, amount in request.items() if amount})].append(host)
@@ -317,7 +317,7 @@ def _unstated_use(resource: str, nodes: Sequence[Node], cluster: Cluster, table:
     doubted = (gang for gang in asking if any(may_lack(g.min_resource, g.constraints) for g in gang.task_groups))
     if asking:
         text = f"the use of {resource_name(resource)} is not stated, so only listed jobs take any"
-        advice = f"; use the output of `{table.slurm_command}`" if table.slurm_command else ""
+        advice = f"; use the output of `{table.slurm.command}`" if table.slurm.command else ""
         warning = InputWarning(text + advice, table.file)
         yield Omission(UNKNOWN_ROOM, str(warning), {gang.name: Effect.BLOCKS for gang in doubted})
 
@@ -336,8 +336,8 @@ def _unknown_use(nodes: Sequence[Node], table: NodeTable) -> Omission:
     noun = "GPUs" if is_gpu(_main_resource(nodes[0])) else "CPUs"
     text = f"it is unknown how many {noun} are in use on {sample([node.name for node in nodes], 3)}"
     line = table.use[nodes[0].name].line
-    if table.slurm_command:
-        raise InputError(f"{text}; use the output of `{table.slurm_command}`", "", table.file, line)
+    if table.slurm.command:
+        raise InputError(f"{text}; use the output of `{table.slurm.command}`", "", table.file, line)
     advice = f"give used_{noun.lower()}, or let the running jobs name their nodes"
     warning = InputWarning(f"{text}, so they count as idle; {advice}", table.file, line)
     return Omission(UNKNOWN_ROOM, str(warning), used_nodes={node.name for node in nodes})
@@ -347,7 +347,7 @@ def _is_explained(use: NodeUse, listed: Resources, table: NodeTable) -> bool:
     """Return whether the listed jobs seem to be all that run. Slurm may hide other users' jobs, but not their CPUs."""
     if listed.is_zero() or any(amount > listed.amount(name) for name, amount in use.used.items() if name != MEMORY):
         return False
-    if table.slurm_command:
+    if table.slurm.command:
         return VCORE in use.used
     return bool(use.used) or not table.states_use  # an empty cell among figures is unknown
 

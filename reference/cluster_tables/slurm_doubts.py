@@ -22,7 +22,7 @@ from typing import Final
 from reference.cluster import ALONE, Application, Caveat, Cluster, Effect, Reason, ReasonCode, TaskGroup
 from reference.cluster.omissions import Omission, caveats_of
 from reference.cluster.status import GangState, GangStatus
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.node_table import NodeTable
 from reference.framework import get_policy
 
 _UNSHOWN: Final = "not shown by Slurm"

@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Resources
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.node_table import NodeTable
 from reference.cluster_tables.slurm_fields import GPU_SHARES, GRES_PREFIX, PER_UNIT, gres_of
 
 _NO_GRES: Final = frozenset({"cpu", "gpu", *GPU_SHARES})
@@ -65,7 +65,7 @@ def with_gres(table: NodeTable, asked: Iterable[str]) -> NodeTable:
         return table
     nodes, uses = [], dict(table.use)
     for node in table.nodes:
-        own = {name: gres for name, gres in table.gres.get(node.name, {}).items() if name in names}
+        own = {name: gres for name, gres in table.slurm.gres.get(node.name, {}).items() if name in names}
         counted = {name: gres for name, gres in own.items() if gres.is_consumed}
         capacity = node.capacity + Resources({name: gres.count for name, gres in counted.items()})
         labels = {**node.labels, **{name: str(gres.count) for name, gres in own.items()}}

@@ -18,13 +18,14 @@ from reference.cluster.gang import NOBODY, User
 from reference.cluster.omissions import Omission
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.jobs import CurrentJobs, without_nodes_warning
-from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable
+from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable
 from reference.cluster_tables.running import Whereabouts
 from reference.cluster_tables.slurm_doubts import Ambiguity, SlurmQueue
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL, SQUEUE, is_empty, lacking, slurm_sheet
 from reference.cluster_tables.slurm_gres import gres_of_job, with_gres
 from reference.cluster_tables.slurm_nodes import with_owners
-from reference.cluster_tables.slurm_requests import NO_ROOM, NotModelled, Request, Requests, Row, exclusive_to
+from reference.cluster_tables.slurm_requests import NO_ROOM, Request, Requests, Row, exclusive_to
+from reference.cluster_tables.slurm_rules import NotModelled
 from reference.cluster_tables.states import JobState, job_state
 from reference.errors import InputError, InputWarning, sample, series, shorten
 from reference.parsing.harmless_columns import OF_SQUEUE
@@ -145,7 +146,7 @@ class _Queue:
         self._cluster = cluster
         self._command = command
         self._table = with_gres(table, self._asked_gres())
-        has_gpus = table.tres_has_gpus or any("gres/gpu" in row.get("TRES_ALLOC", "") for row in rows.values())
+        has_gpus = table.slurm.tres_has_gpus or any("gres/gpu" in row.get("TRES_ALLOC", "") for row in rows.values())
         self._requests = Requests(self._table, tres_has_gpus=has_gpus)
         self._gangs: dict[str, Application] = {}
         self._queues = leaves_by_name(cluster)
@@ -208,7 +209,7 @@ class _Queue:
             raise lacking(
                 "the nodes are in several partitions, but the jobs name none", self._command, self._file, None
             )
-        if of_nodes == {None} and len(of_jobs) > 1 and (command := self._table.slurm_command):
+        if of_nodes == {None} and len(of_jobs) > 1 and (command := self._table.slurm.command):
             raise lacking(
                 "the jobs are in several partitions, but the nodes name none", command, self._table.file, None
             )
@@ -292,7 +293,7 @@ class _Queue:
     @functools.cached_property
     def _marks_only_exclusive_jobs(self) -> bool:
         """The controller may be newer than its nodes, but then the running jobs, which are read first, may show it."""
-        releases = self._table.slurm_releases
+        releases = self._table.slurm.releases
         return bool(releases) and max(releases) < _WITH_FIELD_EXCLUSIVE and all(self._holds_whole_nodes)
 
     @functools.cached_property
@@ -337,8 +338,8 @@ class _Queue:
             yield f"running jobs cannot be moved, because their rules are not modelled: {sample(causes, 3)}"
         if not all("REASON" in row for row in self._rows.values()):
             yield "without squeue's field Reason, jobs that wait for a hold or a limit take part too"
-        if self._requests.ignored:
-            yield f"ignoring what the nodes do not state: {series(sorted(self._requests.ignored), 6)}"
+        if self._requests.rules.ignored:
+            yield f"ignoring what the nodes do not state: {series(sorted(self._requests.rules.ignored), 6)}"
 
 
 def _task_numbers(text: str) -> range:

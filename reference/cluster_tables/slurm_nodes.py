@@ -16,7 +16,7 @@ from reference.cluster import MEMORY, VCORE, Node, Resources
 from reference.cluster.node import DEVICE
 from reference.cluster.omissions import Omission
 from reference.cluster_tables.hostlists import hosts_of
-from reference.cluster_tables.nodes import UNKNOWN_ROOM, Gres, NodeTable, NodeUse, UnreadColumns
+from reference.cluster_tables.node_table import UNKNOWN_ROOM, Gres, NodeTable, NodeUse, SlurmFacts, UnreadColumns
 from reference.cluster_tables.slurm_fields import (
     FEATURES_LABEL,
     GPU_SHARES,
@@ -118,10 +118,7 @@ def read_slurm_nodes(file: str, text: str, ignored: Set[str]) -> NodeTable:
         use=uses,
         file=file,
         has_names=True,
-        slurm_command=SCONTROL,
-        tres_has_gpus=tres_has_gpus,
-        slurm_releases=releases,
-        gres=gres,
+        slurm=SlurmFacts(command=SCONTROL, tres_has_gpus=tres_has_gpus, releases=releases, gres=gres),
         unread=UnreadColumns.of(sheet, _SINFO, OF_SINFO | OF_NODES | ignored) if sheet else None,
         notes=tuple(_unread_nodes(list(dict.fromkeys(names)), why, file) for why, names in unread.items()),
     )

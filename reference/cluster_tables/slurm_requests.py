@@ -1,5 +1,11 @@
 """Turns a row of Slurm's queue into task groups: what the job asks for, and on which nodes.
 
+    NODES  TRES_ALLOC                         TRES_PER_NODE
+    2      cpu=32,node=2,gres/gpu=8,mem=64G   gres/gpu:4
+
+gives two pods with 4 GPUs, 16 CPUs and 32 GiB each. The TRES are a job's totals, and a GRES is a resource of a node
+besides CPUs and memory. ``slurm_rules`` finds the nodes that suit the job.
+
 A job has a pod on each of its nodes, which are distinct. While it waits, its count of nodes is only a minimum:
 ``--gpus=8`` shows one node, and may start on two. Such a job gets a pod for each task or GPU, on any nodes. The row of
 ``-N 1 --gpus=8`` is the same, so we keep the count if Slurm has found no room. Otherwise that is an ``Ambiguity``.
@@ -9,7 +15,7 @@ from __future__ import annotations
 
 import functools
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -17,19 +23,25 @@ from reference.cluster import ALONE, MEMORY, VCORE, Constraints, Operator, Requi
 from reference.cluster.distinct_nodes import HOSTNAME, on_distinct_nodes
 from reference.cluster.node import DEVICE
 from reference.cluster_tables.hostlists import hosts_of
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.node_table import NodeTable
 from reference.cluster_tables.slurm_doubts import Ambiguity, Unmodelled
 from reference.cluster_tables.slurm_fields import (
     FEATURES_LABEL,
     GPU_SHARES,
     GRES_PREFIX,
-    PARTITION_LABEL,
     PER_UNIT,
     gpus_in,
     gres_of,
-    is_empty,
 )
 from reference.cluster_tables.slurm_gres import gres_of_job, other_gres, requested_gres, uncounted_gres
+from reference.cluster_tables.slurm_rules import (
+    NodeRules,
+    NoSuchNode,
+    NotModelled,
+    on_hosts,
+    with_requirement,
+    without_excluded,
+)
 from reference.errors import InputError, series
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests.openb import GPU, MODEL_LABEL
@@ -43,14 +55,6 @@ NO_ROOM: Final = "Resources"
 """The reason of a job that Slurm has tried to place."""
 _OWNERS: Final = frozenset({"USER", "MCS", "TOPO"})
 """Such a job shares nodes only with certain others."""
-
-
-class NotModelled(Exception):
-    """The job has a rule that we cannot state. The text says which."""
-
-
-class NoSuchNode(NotModelled):
-    """No node suits the job."""
 
 
 class NeedsIdleNodes(NotModelled):
@@ -74,19 +78,13 @@ class Requests:
 
     def __init__(self, table: NodeTable, *, tres_has_gpus: bool) -> None:
         self._tres_has_gpus = tres_has_gpus
-        self._are_slurms_nodes = bool(table.slurm_command)
+        self._are_slurms_nodes = bool(table.slurm.command)
         self._gpu = gpu_resource(table.nodes) or GPU
         self._nodes = {node.name: node for node in table.nodes}
-        self._labels = {key for node in table.nodes for key in node.labels}
         self._resources = {name for node in table.nodes for name in node.capacity}
-        keys = [PARTITION_LABEL, FEATURES_LABEL, MODEL_LABEL, *(k for k in self._labels if k.startswith(GRES_PREFIX))]
-        self._kinds = list({(node.capacity, *map(node.labels.get, keys)): node for node in table.nodes}.values())
-        self._sizes = functools.cache(self._find_sizes)
+        self.rules = NodeRules(table.nodes)
         self._free = functools.cache(functools.partial(_free_amounts, table))
         self._on_memory = functools.cache(functools.partial(_nodes_with_memory, table))
-        self._rules = functools.cache(self._find_rules)
-        self.ignored: set[str] = set()
-        """The labels that jobs ask for, and the nodes do not state."""
         self.pinned: dict[str, str] = {}
         """The running jobs that cannot move, each with the rule that we cannot state."""
         self.kept_counts: list[str] = []
@@ -97,20 +95,22 @@ class Requests:
         if len(set(hosts)) != len(hosts) or row.get("NODES", "") not in ("", str(len(hosts))):
             raise NoJob("the list of nodes is cut off", row["NODELIST"])
         capacities = {self._nodes[host].capacity for host in hosts if host in self._nodes}
-        asked = self._totals(row, len(hosts), has_gpus=any(own.amount(self._gpu) for own in capacities))
+        asked = self._totals(row, len(hosts), has_gpus=any(size.amount(self._gpu) for size in capacities))
         # Its share of a GRES may be on only some of its nodes.
-        absent = {name for name in asked if name.startswith(GRES_PREFIX) and not all(name in c for c in capacities)}
+        of_gres = (resource for resource in asked if resource.startswith(GRES_PREFIX))
+        absent = {resource for resource in of_gres if not all(resource in size for size in capacities)}
         asked = Resources({name: amount for name, amount in asked.items() if name not in absent})
         try:
             rules = self._rules_if_moved(row, hosts)
         except NotModelled as error:
-            rules, self.pinned[name] = _on_hosts(hosts), str(error)
-        return TaskGroup("workers", 1, asked, rules, neighbours=on_distinct_nodes(name) if hosts[1:] else ALONE)
+            rules = on_hosts(hosts)
+            self.pinned[name] = str(error)
+        return TaskGroup("workers", 1, asked, rules, neighbours=on_distinct_nodes(name) if len(hosts) > 1 else ALONE)
 
     def _rules_if_moved(self, row: Row, hosts: Sequence[str]) -> Constraints:
         refuses_requeue = "0" in (row.get("BATCH_FLAG"), row.get("REQUEUE"))  # salloc, srun or --no-requeue
         if row.get("REQ_NODES") or refuses_requeue:
-            return _on_hosts(hosts)
+            return on_hosts(hosts)
         if "+" in row["JOBID"] or row.get("HET_JOB_ID"):  # Slurm requeues all components, or none
             raise NotModelled("a part of a heterogeneous job")
         self._check_sharing(row)
@@ -120,7 +120,7 @@ class Requests:
         shows_request = all(column in row for column in PER_UNIT)
         asked = {**row, "TRES_ALLOC": ""} if shows_request else row
         try:
-            rules = _without_excluded(self._rules_of(asked), row)
+            rules = without_excluded(self._rules_of(asked), row.get("EXC_NODES", ""))
         except InputError:
             raise NotModelled("excluded nodes that cannot be read") from None
         for host in hosts:
@@ -140,7 +140,7 @@ class Requests:
         self._check_sharing(row)
         rules = self._rules_of(row)
         mixed_node = self._mixed_node(row)
-        if mixed_node and not self._sizes(rules):
+        if mixed_node and not self.rules.sizes(rules):
             raise NotModelled(f"one of the types of GPU on {mixed_node}")
         groups, ambiguity = self._pods(row, name, rules)
         if with_all_memory := self._with_all_memory(row, name, rules):
@@ -155,8 +155,13 @@ class Requests:
             rules = self._rules_of_partition(row)
         except NoSuchNode as lack:
             return Unmodelled(name=name, rule=str(lack), least=None)
-        gpus = count(self._tres(row).get("total_gpus", "0"), "gres/gpu") or max(_gpus_of(row, c) for c in PER_UNIT)
-        piece = {self._gpu: DEVICE} if gpus else {VCORE: DEVICE} if VCORE in self._resources else {}
+        gpus = count(self._tres(row).get("total_gpus", "0"), "gres/gpu")
+        gpus = gpus or max(_gpus_of(row, column) for column in PER_UNIT)
+        piece = {}
+        if gpus:
+            piece = {self._gpu: DEVICE}
+        elif VCORE in self._resources:
+            piece = {VCORE: DEVICE}
         return Unmodelled(
             name=name,
             rule=str(error),
@@ -166,17 +171,22 @@ class Requests:
         )
 
     def _pods(self, row: Row, name: str, rules: Constraints) -> tuple[tuple[TaskGroup, ...], Ambiguity | None]:
-        """Return an even share on each of the job's nodes, unless their count is open."""
-        sizes = self._sizes(rules)
+        """Return an even share on each of the job's nodes, unless their count is open.
+
+        The row has ``shown`` nodes. The job needs at least ``nodes`` to fit, and can be cut into at most ``pieces``.
+        """
+        sizes = self.rules.sizes(rules)
         shown = self._least_nodes(row)
         totals = self._totals(row, shown, has_gpus=any(size.amount(self._gpu) for size in sizes))
         sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in totals]
-        largest = {key: most for key in totals if (most := max((size.amount(key) for size in sizes), default=0))}
+        offered = [key for key in totals if any(size.amount(key) for size in sizes)]
+        largest = {key: max(size.amount(key) for size in sizes) for key in offered}
         nodes = max([shown, *(-(-totals[key] // most) for key, most in largest.items())])
-        is_confined = bool(row.get("REQ_NODES")) or self._spans_partitions(row.get("PARTITION", ""), rules)
+        is_confined = bool(row.get("REQ_NODES")) or self.rules.spans_partitions(row.get("PARTITION", ""), rules)
         rules = self._for_count(row, rules, nodes)
         # No two components of a heterogeneous job start on one node. That rule needs one pod for each node.
-        gang, is_component = name.partition("+")[0], "+" in name
+        gang = name.partition("+")[0]
+        is_component = "+" in name
 
         def one_for_each(nodes: int, *, memory: int = 0) -> tuple[TaskGroup, ...]:
             asked = self._on_nodes(row, totals, nodes, sizes)
@@ -219,8 +229,8 @@ class Requests:
         Such a job takes all memory of any node, but its TRES show that of the first node of its partition.
         """
         shown = int(self._tres(row).get("total_memory", 0)) // self._least_nodes(row)
-        of_partition = {size.amount(MEMORY) for size in self._sizes(self._rules_of_partition(row))}
-        allowed = {size.amount(MEMORY) for size in self._sizes(rules)}
+        of_partition = {size.amount(MEMORY) for size in self.rules.sizes(self._rules_of_partition(row))}
+        allowed = {size.amount(MEMORY) for size in self.rules.sizes(rules)}
         if not shown or shown not in of_partition or allowed == {shown} or row.get("REASON") == NO_ROOM:
             return []
         without_memory = {**row, "TRES_ALLOC": re.sub(r"(?<![^,])mem=[^,]*", "mem=0", row["TRES_ALLOC"])}
@@ -230,7 +240,7 @@ class Requests:
 
     def _filling(self, group: TaskGroup, memory: int) -> TaskGroup:
         """Return pods that each take all memory of a node which has this much."""
-        rules = _with_requirement(group.constraints, self._on_memory(memory))
+        rules = with_requirement(group.constraints, self._on_memory(memory))
         return replace(group, min_resource=Resources({**group.min_resource, MEMORY: memory}), constraints=rules)
 
     def _uneven_split(self, row: Row, groups: Sequence[TaskGroup]) -> tuple[TaskGroup, ...]:
@@ -268,8 +278,8 @@ class Requests:
 
     def _mixed_node(self, row: Row) -> str:
         if types := self._types_of(row):
-            of_any_type = self._rules(row.get("PARTITION", ""), row.get("FEATURES", ""), frozenset(), frozenset())
-            for node in self._kinds:
+            of_any_type = self.rules.find(row.get("PARTITION", ""), row.get("FEATURES", ""))
+            for node in self.rules.kinds:
                 if types < set(node.labels.get(MODEL_LABEL, "").split(",")) and not node.why_not_selected(of_any_type):
                     return node.name
         return ""
@@ -279,15 +289,17 @@ class Requests:
         unknown = self._unknown_gres(row)
         if self._are_slurms_nodes:
             asked = {FEATURES_LABEL: row.get("FEATURES"), MODEL_LABEL: min(self._types_of(row), default="")}
-            unknown += (f"{key} {value}" for key, value in asked.items() if value and key not in self._labels)
+            unknown += (f"{key} {value}" for key, value in asked.items() if value and key not in self.rules.labels)
         if not self._tres(row):
-            unknown += ["CPUs"] * (VCORE in self._resources and not row.get("CPUS"))
-            unknown += ["memory"] * (MEMORY in self._resources)
+            if VCORE in self._resources and not row.get("CPUS"):
+                unknown.append("CPUs")
+            if MEMORY in self._resources:
+                unknown.append("memory")
         return unknown
 
     def _unknown_gres(self, row: Row) -> list[str]:
         """The TRES have only totals, which say nothing about a GRES that is not consumed."""
-        stated = self._labels | self._resources if requested_gres(row, 1, 1) else self._resources
+        stated = self.rules.labels | self._resources if requested_gres(row, 1, 1) else self._resources
         return [*sorted(gres_of_job(row, 1, 1).keys() - stated), *uncounted_gres(row)]
 
     def _on_nodes(self, row: Row, totals: Resources, nodes: int, sizes: Sequence[Resources]) -> Resources:
@@ -313,34 +325,32 @@ class Requests:
     def _for_count(self, row: Row, rules: Constraints, nodes: int) -> Constraints:
         """Return the rules for a job of this many nodes."""
         if row.get("REQ_NODES"):
-            if len(hosts := hosts_of(row["REQ_NODES"], "", 0)) < nodes:
+            hosts = hosts_of(row["REQ_NODES"], "", 0)
+            if len(hosts) < nodes:
                 raise NotModelled("certain nodes and others")
-            return _on_hosts(hosts)
-        if nodes > 1 and self._spans_partitions(row.get("PARTITION", ""), rules):
+            return on_hosts(hosts)
+        if nodes > 1 and self.rules.spans_partitions(row.get("PARTITION", ""), rules):
             raise NotModelled("several nodes in either of their partitions")
-        return _without_excluded(rules, row)
-
-    def _spans_partitions(self, partitions: str, rules: Constraints) -> bool:
-        """A job runs within one of its partitions, which ``rules`` ensure only if one has all nodes that they allow."""
-        if "," not in partitions:
-            return False
-        labels = (node.labels.get(PARTITION_LABEL) for node in self._kinds if node.why_not_selected(rules) is None)
-        return not set(partitions.split(",")).intersection(*(label.split(",") for label in labels if label))
+        return without_excluded(rules, row.get("EXC_NODES", ""))
 
     def _groups(self, asked: Resources, pods: int, rules: Constraints) -> tuple[TaskGroup, ...]:
         """Whole GPUs stay whole, so some pods may get one more."""
         gpus, larger = divmod(asked.amount(self._gpu) // DEVICE, pods)
         groups = []
-        for name, members, own in (("larger-workers", larger, gpus + 1), ("workers", pods - larger, gpus)):
-            request = {**{key: amount // pods for key, amount in asked.items()}, self._gpu: own * DEVICE}
+        for name, members, gpus_of_pod in (("larger-workers", larger, gpus + 1), ("workers", pods - larger, gpus)):
+            share = {resource: amount // pods for resource, amount in asked.items()}
+            share[self._gpu] = gpus_of_pod * DEVICE
+            request = Resources({resource: amount for resource, amount in share.items() if amount})
             if members:
-                groups.append(TaskGroup(name, members, Resources({k: a for k, a in request.items() if a}), rules))
+                groups.append(TaskGroup(name, members, request, rules))
         return tuple(groups)
 
     def _tres(self, row: Row) -> Mapping[str, str]:
-        if not (text := row.get("TRES_ALLOC", "")):
+        text = row.get("TRES_ALLOC", "")
+        if not text:
             return {}
-        if "members" not in (fields := tres_fields(text, "TRES_ALLOC")):
+        fields = tres_fields(text, "TRES_ALLOC")
+        if "members" not in fields:
             raise NoJob("TRES_ALLOC is cut off", text)
         return fields
 
@@ -361,7 +371,7 @@ class Requests:
             raise NoJob("the job's request is not shown")
         amounts = {self._gpu: gpus * DEVICE, VCORE: cpus * DEVICE, MEMORY: int(tres.get("total_memory", 0))}
         amounts |= {
-            name: own for name, own in gres_of_job(row, nodes, _tasks_of(row)).items() if name in self._resources
+            name: amount for name, amount in gres_of_job(row, nodes, _tasks_of(row)).items() if name in self._resources
         }
         return Resources({name: amount for name, amount in amounts.items() if amount})
 
@@ -371,59 +381,15 @@ class Requests:
         return frozenset(types - {""})
 
     def _rules_of_partition(self, row: Row) -> Constraints:
-        return self._rules(row.get("PARTITION", ""), "", frozenset(), frozenset())
+        return self.rules.find(row.get("PARTITION", ""))
 
     def _rules_of(self, row: Row) -> Constraints:
         # Each node has at least one task.
         of_each_node = other_gres(row.get("TRES_PER_NODE", "")) | other_gres(row.get("TRES_PER_TASK", ""))
-        gres = frozenset((name, of_each_node[name] or 1) for name in gres_of_job(row, 1, 1) if name in self._labels)
-        return self._rules(row.get("PARTITION", ""), row.get("FEATURES", ""), self._types_of(row), gres)
-
-    def _find_rules(
-        self, partitions: str, features: str, types: frozenset[str], gres: frozenset[tuple[str, int]]
-    ) -> Constraints:
-        if re.search(r"[\[\]()*]", features) or ("|" in features and re.search("[&,]", features)):
-            raise NotModelled(f"the features {features}")
-        if len(types) > 1:
-            raise NotModelled("several types of GPUs")
-        wanted = set(re.split("[|&,]", features.lower()))
-        terms = [
-            self._on_label(PARTITION_LABEL, partitions, lambda own: not own.isdisjoint(partitions.lower().split(","))),
-            self._on_label(
-                FEATURES_LABEL, features, lambda own: bool(wanted & own) if "|" in features else wanted <= own
-            ),
-            # We count the GPUs of a node together, so one with several types cannot serve a request for one of them.
-            self._on_label(MODEL_LABEL, min(types, default=""), lambda own: types == own),
-            *(self._with_enough(name, least) for name, least in sorted(gres)),
-        ]
-        required = tuple(filter(None, terms))
-        return Constraints(affinity_terms=(required,) if required else ())
-
-    def _with_enough(self, gres: str, least: int) -> Requirement | None:
-        return self._on_label(gres, str(least), lambda own: int(min(own)) >= least)
-
-    def _on_label(self, key: str, asked: str, suits: Callable[[set[str]], bool]) -> Requirement | None:
-        """A label has a list, such as the partitions of a node."""
-        values = {node.labels.get(key) for node in self._kinds}
-        if is_empty(asked):
-            return None
-        if values == {None}:
-            self.ignored.add(f"{key} {asked}")
-            return None
-        allowed = sorted(value for value in values if value and suits(set(value.lower().split(","))))
-        if not allowed:
-            is_mixed = key == MODEL_LABEL and any(asked in value.split(",") for value in values if value)
-            if is_mixed:
-                raise NotModelled(f"{key} {asked} on a node with several types")
-            raise NoSuchNode(f"{key} {asked}, which no node has")
-        return (
-            None
-            if len(allowed) == len(values)
-            else Requirement(key, Operator.IN, tuple(allowed), origin=f"{key} {asked}")
+        gres = frozenset(
+            (name, of_each_node[name] or 1) for name in gres_of_job(row, 1, 1) if name in self.rules.labels
         )
-
-    def _find_sizes(self, rules: Constraints) -> list[Resources]:
-        return list({node.capacity for node in self._kinds if node.why_not_selected(rules) is None})
+        return self.rules.find(row.get("PARTITION", ""), row.get("FEATURES", ""), self._types_of(row), gres)
 
 
 def exclusive_to(row: Row) -> str:
@@ -457,22 +423,3 @@ def _cpus_of_whole_node(sizes: Sequence[Resources]) -> int:
     if len(cpus) != 1 or not max(cpus):
         raise NeedsIdleNodes("whole nodes among nodes of unequal or unknown CPUs")
     return max(cpus)
-
-
-def _without_excluded(rules: Constraints, row: Row) -> Constraints:
-    """Add the job's ``--exclude`` to ``rules``."""
-    if not (hosts := hosts_of(row.get("EXC_NODES", ""), "", 0)):
-        return rules
-    return _with_requirement(rules, Requirement(HOSTNAME, Operator.NOT_IN, tuple(hosts), origin="its excluded nodes"))
-
-
-def _with_requirement(rules: Constraints, requirement: Requirement) -> Constraints:
-    """``rules`` have at most one term."""
-    others = rules.affinity_terms[0] if rules.affinity_terms else ()
-    return Constraints(affinity_terms=((*others, requirement),))
-
-
-def _on_hosts(hosts: Sequence[str]) -> Constraints:
-    return Constraints(
-        affinity_terms=((Requirement(HOSTNAME, Operator.IN, tuple(hosts), origin="its list of nodes"),),)
-    )

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from reference.cluster import Application, Caveat, Effect, Node, TaskGroup
-from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable
+from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable
 from reference.errors import InputWarning, sample
 from reference.manifests.quantity import is_gpu
 from reference.parsing.tables import TableText, encoding_note

@@ -1,1 +1,10 @@
-"""Files to values: encodings, JSON, YAML and tables, with source positions for messages."""
+"""Turns files into plain values, and remembers where each came from, so that a message can name its line.
+
+It knows formats, but not what a node or a job is. A file goes through these steps:
+
+    files, archives, compression, pipes    find the file, and give its bytes as UTF-8
+    json_text, yaml_text                   parse a text; json_stream and yaml_stream take a large dump object by object
+    document                               wraps a value as a ``Field``, which raises errors with its position
+    tables, sheets                         split CSV and aligned columns into rows
+    unread_columns, harmless_columns       judge the columns that no reader takes
+"""

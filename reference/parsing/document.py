@@ -1,7 +1,12 @@
 """A value in a user's file, with its path, so that an error can name the file, line and field.
 
-Readers ask a ``Field`` for a key or a type, and get it or a ``ManifestError``. ``null`` counts as absent, as it does
-in Kubernetes.
+Readers ask a ``Field`` for a key or a type, and get it or a ``ManifestError``:
+
+    job.need("spec", "a spec").need("parallelism", "a number").integer(0, 100)
+    job.yaml:7:16: spec.parallelism: found 'two', expected a whole number from 0 to 100
+
+A field has only its path. Its ``Document`` finds the line when a message needs one, because a dump has millions of
+values and few messages. ``null`` counts as absent, as it does in Kubernetes.
 """
 
 from __future__ import annotations
@@ -29,7 +34,9 @@ _VARIABLE: Final = re.compile(
     r"\$[{(]?[A-Za-z_]|<[A-Za-z_%#][^<>]*>|\{[{%A-Za-z_]|[%@]\(?[A-Za-z_]|__[A-Z]"
     r"|^(\?+|\.\.\.|X+|N|TODO|TBD|[A-Z]+ME|(NUM|GPU|REPLICA)[A-Z]*|[A-Z][A-Z0-9]*[_-][A-Z0-9_-]+)([KMGT]i)?$"
 )
+"""The placeholders of templates and tutorials, such as ``${N}``, ``<GPUS>``, ``{{ .Values.n }}`` and ``CHANGEME``."""
 _BLOCK: Final = re.compile(r"\n.|\b(?:env|value)\W?:|[A-Z_]{3}=")
+"""Text that seems to hold several settings, any of which may be secret."""
 
 
 class ManifestError(InputError):
@@ -54,8 +61,10 @@ class Document(ABC):
 
     def nearest(self, path: Path, of_key: bool = False) -> Position | None:
         """Return the position of ``path``, or of its nearest ancestor if a reader added the value."""
-        while (found := self.position(path, of_key)) is None and path:
-            path, of_key = path[:-1], False
+        found = self.position(path, of_key)
+        while found is None and path:
+            path = path[:-1]
+            found = self.position(path)
         return found
 
     def spot(self, path: Path) -> Spot | None:
@@ -125,7 +134,10 @@ class _Embedded(Document):
 
 @dataclass(slots=True, unsafe_hash=True)
 class Field:
-    """A value at ``path`` of ``document``: None, bool, int, Decimal, str, list or dict."""
+    """A value at ``path`` of ``document``: None, bool, int, Decimal, str, list or dict.
+
+    The hottest methods test ``type(self.value) is dict`` in place, because a call to ``mapping`` is slower.
+    """
 
     document: Document
     path: Path
@@ -146,10 +158,10 @@ class Field:
         """Return an error about this value. ``found`` defaults to a description of it."""
         at = self.document.nearest(self.path, of_key)
         line, column = (at.line, at.column) if at else (None, None)
-        shown = found if found is not None else "a value (not shown)" if self._may_be_secret() else describe(self.value)
-        return (VariableError if _is_variable(self.value) else ManifestError)(
-            shown, expected, self.document.file, line, column, self.where
-        )
+        if found is None:
+            found = "a value (not shown)" if self._may_be_secret() else describe(self.value)
+        kind = VariableError if _is_variable(self.value) else ManifestError
+        return kind(found, expected, self.document.file, line, column, self.where)
 
     def _may_be_secret(self) -> bool:
         if self.value is None or isinstance(self.value, (dict, list)):
@@ -185,7 +197,8 @@ class Field:
             if type(value) is not dict:
                 inner = self.get(path[0])  # leads to the error about the step that is not a mapping
                 return inner.peek(*path[1:]) if inner else None
-            if (value := value.get(key)) is None:
+            value = value.get(key)
+            if value is None:
                 break
         return value
 
@@ -208,7 +221,7 @@ class Field:
         try:
             return kind(self.value)
         except ValueError:
-            raise self.error("one of " + ", ".join(str(each.value) for each in kind)) from None
+            raise self.error("one of " + ", ".join(str(member.value) for member in kind)) from None
 
     def mapping(self, expected: str = "a mapping") -> dict[str, object]:
         """Return the value as a mapping."""
@@ -238,7 +251,7 @@ class Field:
         value = (self.value if type(self.value) is dict else self.mapping()).get(key)
         if type(value) is list and _ONLY_DICT.issuperset(map(type, value)):
             return value
-        return [] if value is None else [each.mapping() for each in self.list_of(key)]
+        return [] if value is None else [element.mapping() for element in self.list_of(key)]
 
     def string(self, expected: str = "text") -> str:
         """Return the value as text."""

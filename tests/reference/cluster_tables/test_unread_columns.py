@@ -21,7 +21,8 @@ name,cpu_milli,memory_mib,num_gpu,gpu_milli,qos,pod_phase,creation_time,deletion
 p,1,9,1,1000,LS,Failed,0,9
 """
 READ = {
-    "members": 2, "cpus": 40, "memory_gib": 300, "memory_mib": 300_000, "priority_value": 7, "queue": "ml", "node_selector": "rack=n2", "tolerations": "spot",
+    "members": 2, "cpus": 40, "memory_gib": 300, "memory_mib": 300_000, "priority_value": 7, "queue": "ml",
+    "node_selector": "rack=n2", "tolerations": "spot",
     "gpu_model": "H100", "GPU Type": "H100", "accelerator": "H100", "model": "H100",
 }  # fmt: skip
 READ_IN_OUR_OWN = {"cpu": 40_000, "memory": 2**38, "weight": 5, "example.com/fpga": 1}
