@@ -74,19 +74,6 @@ def _place(file: str, line: int | None, column: int | None) -> str:
     return ":".join(parts)
 
 
-def is_typo(word: str, name: str) -> bool:
-    """Return whether the two differ by one letter more or less, or by two that are swapped.
-
-    Another letter does not count, because that often makes another word, as in ``notes`` and ``nodes``.
-    """
-    short, long = sorted((word, name), key=len)
-    if len(short) == len(long):
-        return word != name and any(
-            word[:i] + word[i + 1] + word[i] + word[i + 2 :] == name for i in range(len(word) - 1)
-        )
-    return len(long) == len(short) + 1 and any(long[:i] + long[i + 1 :] == short for i in range(len(long)))
-
-
 def one_line(text: str) -> str:
     """Escape line breaks and other unprintable characters."""
     if text.isprintable():
