@@ -1,9 +1,10 @@
-"""The command line: ``gangproof COMMAND``. ``gangproof/schemas`` describes the output of ``--json``.
+"""The command line: ``gangproof COMMAND``. It finds the command, runs it, and turns any failure into one message.
 
-Nothing heavy is imported here: a command's module is loaded when the command runs, so ``--help`` is immediate.
+Each command is a module of ``gangproof/commands``, such as ``check_.py`` for ``gangproof check``. It is imported only
+when it runs, so ``--help`` is immediate; that is why the summaries and examples are listed here, in ``SECTIONS``.
+``gangproof/schemas`` describes the output of ``--json``.
 
-Exit status: 0 holds / answered, 1 violated / validation failed, 2 bad input, 3 unknown, 4 vacuous, 70 internal
-error.
+Exit status: 0 holds or answered, 1 violated or failed validation, 2 bad input, 3 unknown, 4 vacuous, 70 internal error.
 """
 
 from __future__ import annotations
@@ -104,7 +105,7 @@ _FIRST = ("example", "check", "prove", "diff", "compare", "review")
 
 def _verbatim(title: str, commands: list[str]) -> str:
     """Return a paragraph of commands that click does not rewrap."""
-    return "\n".join(["\b", f"{title}:", *(f"  gangproof {each}" for each in commands)])
+    return "\n".join(["\b", f"{title}:", *(f"  gangproof {command}" for command in commands)])
 
 
 class _Formatter(click.HelpFormatter):
@@ -145,7 +146,7 @@ class _Lazy(click.Group):
         command = module.command
         assert isinstance(command, click.Command)
         command.context_class = _Context
-        command.epilog = _verbatim("Example", [f"{cmd_name} {each}" for each in _COMMANDS[cmd_name].examples])
+        command.epilog = _verbatim("Example", [f"{cmd_name} {words}" for words in _COMMANDS[cmd_name].examples])
         return command
 
     def resolve_command(
@@ -166,10 +167,11 @@ class _Lazy(click.Group):
             return super().invoke(ctx)
         except UsageError as error:
             name = ctx.invoked_subcommand or ""
-            if (command := self.get_command(ctx, name)) is None:
+            command = self.get_command(ctx, name)
+            if command is None:
                 raise
-            options = [each for each in command.params if isinstance(each, click.Option)]
-            flags = {each.name: max(each.opts, key=len) for each in options} | {"spec": "SPEC"}
+            options = [option for option in command.params if isinstance(option, click.Option)]
+            flags = {option.name: max(option.opts, key=len) for option in options} | {"spec": "SPEC"}
             message = re.sub(r"`(\w+)`", lambda found: flags.get(found[1], found[0]), str(error))
             raise click.UsageError(message, click.Context(command, ctx, name)) from None
 
@@ -275,8 +277,9 @@ def _is_from_a_spec(error: Exception) -> bool:
 def _in_one_line(error: click.ClickException) -> str:
     """Return click's message with a pointer to the command's help."""
     message = " ".join(error.format_message().split())
-    if isinstance(error, click.NoSuchOption) and (advice := _instead_of_option(error)):
-        message = f"No such option {error.option_name!r}; {advice}"
+    if isinstance(error, click.NoSuchOption):
+        advice = _instead_of_option(error)
+        message = f"No such option {error.option_name!r}; {advice}" if advice else message
     where = error.ctx.command_path if isinstance(error, click.UsageError) and error.ctx is not None else None
     return message if where is None else f"{message.rstrip('.')}; see {where} --help"
 
@@ -302,7 +305,8 @@ _SYNONYMS = {
 def _instead_of_option(error: click.NoSuchOption) -> str:
     """Return advice for a guess that is no misspelling, which click would notice."""
     known = {word for parameter in error.ctx.command.params for word in parameter.opts} if error.ctx else set()
-    if meant := [spelling for spelling in _SYNONYMS.get(error.option_name, ()) if spelling.split()[0] in known]:
+    meant = [spelling for spelling in _SYNONYMS.get(error.option_name, ()) if spelling.split()[0] in known]
+    if meant:
         return f"write {' or '.join(meant)}"
     if error.option_name in ("-f", "--file", "--filename") and "paths" in known:
         return "give the files without an option"

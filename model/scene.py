@@ -1,4 +1,14 @@
-"""A state of a spec as a cluster. A scene has only facts about the cluster; `model.results.display.strips` draws it."""
+"""A state of a spec, described as a cluster, so that a counterexample can be shown as pictures.
+
+A spec's variables can mean anything, so its author says what they are in a function for `Machine.picture`. That
+function gets an empty `Scene` for each state, and fills it in:
+
+    scene.node("n1", capacity=4)
+    scene.gang("app1", minimum=3)
+    scene.pods("app1", "n1", running=1, placeholder=2)
+
+A scene has only such facts, and no layout. `model.results.display.strips` draws it.
+"""
 
 from __future__ import annotations
 
@@ -104,11 +114,12 @@ class Scene:
         """Add pods of ``size`` units by their state, as in ``pods(a, n, running=1, placeholder=2)``."""
         _check_known("gang", gang, self.gangs, is_optional=False)
         _check_known("node", node, self.nodes)
-        states = [each.value for each in PodState]
+        states = [known.value for known in PodState]
         for state, count in counts.items():
             if state not in states:
                 raise ValueError(f"{state} is no state of a pod; use {', '.join(states)}")
-            if number := _amount(state, count):
+            number = _amount(state, count)
+            if number:
                 self.all_pods.append(Pods(gang, node, PodState(state), number, _amount("size", size)))
 
     def note(self, text: object) -> None:
@@ -143,7 +154,7 @@ def _amount(what: str, value: object) -> int:
 
 
 def _check_new(kind: str, name: Name, known: Mapping[Name, object]) -> None:
-    if not all(isinstance(each, str) for each in elements(name)):
+    if not all(isinstance(element, str) for element in elements(name)):
         raise ValueError(f"the name of a {kind} must be a string or a tuple of strings, not {name!r}")
     if name in known:
         raise ValueError(f"two {kind}s are named {name}")

@@ -1,4 +1,13 @@
-"""The JSON that ``to_json`` of each result returns. The published schemas are generated from these types."""
+"""The JSON that ``to_json`` of each result about a spec returns, as typed dictionaries.
+
+Scripts depend on these keys, so they are declared once. mypy checks each ``to_json`` against its type, and the
+published schemas in ``gangproof/schemas`` are generated from the same types, with their docstrings as descriptions.
+For example, ``gangproof check --json`` prints a `VerdictJson`, which has a `PropertyJson` for each property, and a
+violated one has a `TraceJson`.
+
+The types follow the order traces, checks, searches over parameters, proofs, and explanations. After a change, run
+``make generated ONLY=schemas``.
+"""
 
 # No postponed annotations: on Python 3.14, msgspec cannot resolve those that another module inherits.
 from collections.abc import Mapping

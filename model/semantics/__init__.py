@@ -1,10 +1,16 @@
 """The interpreter that defines the spec language. It is kept simple, and every engine is tested against it.
 
-A state is a tuple of integers, one per cell, in the order of ``machine.cells()``. A step reads only the state before
-it. A cell's new value is the value assigned, or its old value plus all increments. Assigning a cell twice, assigning
-and incrementing it, or leaving its domain is a fault: the step has no successor and is a violation.
-With ``in_order`` or ``then``, these rules apply to each pass in turn, and the domains are checked once, after the last.
-A false guard after writes disables the action, unless the writes that the guard depends on clash.
+A cell is one element of a variable, such as ``held[app1]``. A state is a tuple of integers, one per cell, in the order
+of ``machine.cells()``; an enum member or a bool is stored as its raw number. An `Instance` is an action with its
+arguments, such as ``allocate(app1, node2)``. If its guards hold in a state, firing it gives the next state.
+
+A step reads only the state before it. So with x = 1 and y = 2, the writes ``x = y`` and ``y = x`` swap the two. A
+cell's new value is the value assigned, or its old value plus all increments. Assigning a cell twice, assigning and
+incrementing it, or leaving its domain is a fault: the step has no successor and is a violation.
+
+With ``in_order`` or ``then``, a step has several passes, and each reads what the earlier ones wrote. The rules above
+then apply to each pass in turn, and the domains are checked once, after the last. A false guard after writes disables
+the action, unless the writes that the guard depends on clash.
 
 A step that changes nothing counts for ``deadlock_free``, but not for fairness.
 """
@@ -43,7 +49,7 @@ class Instance:
     _environment: Environment = field(init=False, repr=False, compare=False)
 
     def __post_init__(self) -> None:
-        by_uid = {s.uid: v for s, v in zip(self.action.symbols, self.values, strict=True)}
+        by_uid = {symbol.uid: value for symbol, value in zip(self.action.symbols, self.values, strict=True)}
         object.__setattr__(self, "_environment", by_uid)
 
     def environment(self) -> Environment:
@@ -76,7 +82,7 @@ class Semantics:
         self._meanings = Meanings(machine, self.state_of)
         self.index = self._meanings.numbers.of_state
         self.bindings = self._meanings.bindings
-        self._domains = [machine.values(c.variable.domain) for c in self.cells]
+        self._domains = [machine.values(cell.variable.domain) for cell in self.cells]
         self._passes: dict[Action | Definition, list[Pass]] = {}
         self.instances = [
             Instance(action, values)
@@ -91,7 +97,7 @@ class Semantics:
     def initial_states(self) -> list[State]:
         """Every initial state, in order. Raises SpecError if there is none, since every claim would be vacuous."""
         choices = [
-            sorted({Const(v).raw for v in one_of.values})
+            sorted({Const(value).raw for value in one_of.values})
             for variable in self.machine.variables
             for _, one_of in self.machine.initial_choices(variable)
         ]
@@ -99,10 +105,10 @@ class Semantics:
         states = [
             state
             for state in itertools.product(*choices)
-            if all(self.evaluate(c.condition, state, {}) for c in constraints)
+            if all(self.evaluate(constraint.condition, state, {}) for constraint in constraints)
         ]
         if not states:
-            names = ", ".join(c.name for c in constraints)
+            names = ", ".join(constraint.name for constraint in constraints)
             raise SpecError(
                 f"{self.machine.name} has no initial state: no combination satisfies {names}", constraints[0].at
             )
@@ -176,7 +182,7 @@ class Semantics:
                 env = {**values, **inner}
                 if not holds(state, env, None):
                     continue
-                position = tuple(self.evaluate(i, state, env) for i in update.indices)
+                position = tuple(self.evaluate(index, state, env) for index in update.indices)
                 cell = numbers.of(update.variable, position)
                 if cell in assigned or (cell in touched and not update.adds):
                     name = self.machine.show_cell(Cell(update.variable, position))
@@ -199,13 +205,13 @@ class Semantics:
 
     def is_terminal(self, state: State) -> bool:
         """Whether the machine declares ``state`` an intended end."""
-        return any(self.evaluate(t.condition, state, {}) for t in self.machine.terminals)
+        return any(self.evaluate(terminal.condition, state, {}) for terminal in self.machine.terminals)
 
     def arguments(self, instance: Instance) -> tuple[tuple[str, str], ...]:
         """Names and values of the instance as people read them."""
         return tuple(
-            (s.name, self.machine.show(s.domain, v))
-            for s, v in zip(instance.action.symbols, instance.values, strict=True)
+            (symbol.name, self.machine.show(symbol.domain, value))
+            for symbol, value in zip(instance.action.symbols, instance.values, strict=True)
         )
 
     def call(self, instance: Instance) -> str:
@@ -219,7 +225,7 @@ class Semantics:
 
     def replay(self, trace: Trace) -> str | None:
         """None if ``trace`` is a run of this machine; else what differs, in one line."""
-        starts = [s for s in self.initial_states() if named_state(self.machine, s) == trace.initial]
+        starts = [start for start in self.initial_states() if named_state(self.machine, start) == trace.initial]
         if not starts:
             return "the trace's first state is not an initial state"
         state = starts[0]
@@ -250,7 +256,12 @@ class Semantics:
 
     def _instance_of(self, step: Step) -> Instance | None:
         return next(
-            (i for i in self.instances if i.action.name == step.action and self.arguments(i) == step.arguments), None
+            (
+                instance
+                for instance in self.instances
+                if instance.action.name == step.action and self.arguments(instance) == step.arguments
+            ),
+            None,
         )
 
     def run(self, start: State, numbers: Iterable[int]) -> Trace:
@@ -267,13 +278,13 @@ class Semantics:
 
     def run_of(self, trace: Trace) -> tuple[list[State], list[int]]:
         """The states of a ``trace`` that replays without a fault, and the numbers of the instances between them."""
-        states = [s for s in self.initial_states() if named_state(self.machine, s) == trace.initial][:1]
-        instances = [i for i in map(self._instance_of, trace.steps) if i is not None]
+        states = [start for start in self.initial_states() if named_state(self.machine, start) == trace.initial][:1]
+        instances = [instance for instance in map(self._instance_of, trace.steps) if instance is not None]
         for instance in instances:
             result = self.fire(instance, states[-1])
             assert not isinstance(result, Fault), result.message
             states.append(result)
-        return states, [self.instances.index(i) for i in instances]
+        return states, [self.instances.index(instance) for instance in instances]
 
 
 __all__ = ["Environment", "Fault", "FaultKind", "Instance", "NamedState", "Semantics", "State"]

@@ -10,7 +10,8 @@ from hypothesis.strategies import DrawFn
 
 from model.language import Fairness, Machine, Sort, each, strong, weak
 from model.strategies.machines import machines, over_all, stand_ins, values_of
-from model.strategies.terms import Declared, Scope, Term, boolean, compare_shares, negation
+from model.strategies.scope import Declared, Scope, Term
+from model.strategies.terms import boolean, compare_shares, negation
 
 
 @st.composite

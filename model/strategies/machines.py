@@ -14,7 +14,8 @@ from hypothesis.strategies import DrawFn
 from model.language import Machine, Sort, Table, after, all_, among, count_, implies, one_of
 from model.language.printing.describe import describe
 from model.strategies.moves import draw_action
-from model.strategies.terms import Declared, Scope, Symbols, Term, boolean, negation, ranked
+from model.strategies.scope import Declared, Scope, Symbols, Term
+from model.strategies.terms import boolean, negation, ranked
 
 
 class App(Sort):

@@ -11,7 +11,8 @@ from typing import Any
 from hypothesis import strategies as st
 
 from model.language import Const, Operand, choose, ite, require, then, when
-from model.strategies.terms import Declared, Names, Scope, Symbols, Term, boolean, integer, is_kind, read_of
+from model.strategies.scope import Declared, Names, Scope, Symbols, Term, is_kind
+from model.strategies.terms import boolean, integer, read_of
 
 Write = Callable[[Symbols], Callable[[], None]]
 """Does its reads when called with the symbols in scope, and returns a function that does the writes."""

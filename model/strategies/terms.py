@@ -1,27 +1,26 @@
-"""Random expressions over a random machine's declarations.
+"""Draws random expressions over a random machine's declarations, for the tests that compare engines.
 
-Drawing a term needs only names and types. The resulting ``Term`` is built later, through the public language, inside an
-action or property.
+An expression can only be built inside the body of an action or a property, where its symbols exist. So it is made in
+two steps. Drawing needs only names and types, and gives a `Term`, which is a function. The body later calls that with
+its symbols, and the term builds the expression through the public language, as a user's spec would. For example, a
+drawn comparison may be ``lambda symbols: held[symbols["a"]] < 2``.
+
+`integer` and `boolean` list the makers that the scope allows, and pick one. A maker that is listed several times is
+picked more often: reads of variables are, since an expression of constants tests little. ``depth`` bounds the nesting.
 """
 
 from __future__ import annotations
 
 import enum
-import functools
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias, TypeVar
+from collections.abc import Callable
+from typing import Any
 
 from hypothesis import strategies as st
-from hypothesis.strategies import DrawFn
 
 from model.language import (
     Expr,
-    Machine,
-    Operand,
     Sort,
     Symbol,
-    Table,
     after,
     all_,
     among,
@@ -37,131 +36,7 @@ from model.language import (
     share,
     sum_,
 )
-
-T = TypeVar("T")
-Symbols: TypeAlias = Mapping[str, Any]
-Term: TypeAlias = Callable[[Symbols], Any]
-Names: TypeAlias = Mapping[str, type[Sort]]
-"""Symbols in scope while a term is drawn: name to sort."""
-
-_LOOP_NAMES = ("u", "v", "w", "u2", "v2", "w2", "u3", "v3", "w3")
-
-
-@dataclass(frozen=True, eq=False)
-class Declared:
-    """A declared variable with its sorts and domain."""
-
-    handle: Any
-    name: str
-    sorts: tuple[type[Sort], ...]
-    domain: Any
-
-    def read(self, symbols: Symbols, names: Sequence[str]) -> Any:
-        """The cell indexed by the symbols with these names."""
-        return self.handle.now if not names else self.handle[_index(symbols, names)]
-
-    def write(self, symbols: Symbols, names: Sequence[str], value: Operand) -> None:
-        """``x[...] = value``, or ``x.next = value``."""
-        if names:
-            self.handle[_index(symbols, names)] = value
-        else:
-            self.handle.next = value
-
-    def add(self, symbols: Symbols, names: Sequence[str], value: Operand, minus: bool = False) -> None:
-        """``x[...] += value``, or ``-=``."""
-        if names and minus:
-            self.handle[_index(symbols, names)] -= value
-        elif names:
-            self.handle[_index(symbols, names)] += value
-        elif minus:
-            self.handle.next -= value
-        else:
-            self.handle.next += value
-
-
-def _index(symbols: Symbols, names: Sequence[str]) -> Any:
-    return symbols[names[0]] if len(names) == 1 else tuple(symbols[n] for n in names)
-
-
-_PERCENT = st.integers(0, 99)
-
-
-@functools.cache
-def _below(count: int) -> st.SearchStrategy[int]:
-    return st.integers(0, count - 1)
-
-
-@dataclass(frozen=True, eq=False)
-class Scope:
-    """The declarations and symbols that a term may use."""
-
-    draw: DrawFn
-    machine: Machine
-    variables: tuple[Declared, ...]
-    tables: tuple[Table[Any], ...]
-    names: Names = field(default_factory=dict)
-    numbers: tuple[str, ...] = ()
-    actions: tuple[Callable[..., Any], ...] = ()
-    in_step: bool = False
-    one_way: bool = False
-    """Whether actions only move cells onwards, so that the machine comes to an end."""
-    wide: bool = False
-    """Whether to draw the further constructs of `wide_machines`."""
-    guards: list[tuple[Names, Term]] = field(default_factory=list)
-    """The conditions that later terms may share, with the symbols that they need."""
-    renamed: Mapping[str, str] = field(default_factory=dict)
-
-    def called(self, name: str) -> str:
-        """The name under which a declaration appears in the machine."""
-        return self.renamed.get(name, name)
-
-    @property
-    def sorts(self) -> list[type[Sort]]:
-        """The machine's sorts, in order of declaration."""
-        return list(self.machine.sorts)
-
-    def pick(self, options: Sequence[T]) -> T:
-        """One of ``options``; earlier ones are simpler."""
-        return options[self.draw(_below(len(options)))]
-
-    def chance(self, percent: int) -> bool:
-        """True for about ``percent`` in a hundred; False is simpler."""
-        return self.draw(_PERCENT) >= 100 - percent
-
-    def span(self, make: Callable[[], T]) -> T:
-        """Draw with ``make`` as one span, which Hypothesis can delete as a whole."""
-        # Wide machines replay their draws, which a nested strategy would hide.
-        return make() if self.wide else self.draw(st.builds(make))
-
-    def fresh(self) -> str:
-        """A name for a bound variable."""
-        return next(n for n in _LOOP_NAMES if n not in self.names)
-
-    def inside(self, name: str, sort: type[Sort]) -> Scope:
-        """The scope under a binder."""
-        return replace(self, names={**self.names, name: sort})
-
-    def named(self, sort: type[Sort]) -> list[str]:
-        """Names of symbols of ``sort`` in scope."""
-        return [name for name, s in self.names.items() if s is sort]
-
-    def readable(self, kind: type | None) -> list[Declared]:
-        """Variables of ``kind`` (range, bool, enum.Enum) whose indices can be filled from the scope."""
-        return [v for v in self.variables if is_kind(v.domain, kind) and all(self.named(s) for s in v.sorts)]
-
-    def indices(self, sorts: Sequence[type[Sort]]) -> tuple[str, ...]:
-        """A name for each of ``sorts``."""
-        return tuple(self.pick(self.named(s)) for s in sorts)
-
-
-def is_kind(domain: Any, kind: type | None) -> bool:
-    """Whether ``domain`` is a range, bool or an enum, as ``kind`` says; None is any."""
-    if kind is range:
-        return isinstance(domain, range)
-    if kind is bool:
-        return domain is bool
-    return kind is None or (isinstance(domain, type) and issubclass(domain, enum.Enum))
-
+from model.strategies.scope import Declared, Names, Scope, Symbols, Term, index_of
 
 # ---- integers
 
@@ -173,7 +48,7 @@ def integer(scope: Scope, depth: int) -> Term:
         makers.append(_number)
     if scope.readable(range):
         makers += [_read_integer] * 4
-    if [t for t in scope.tables if all(scope.named(s) for s in t.sorts)]:
+    if [table for table in scope.tables if all(scope.named(sort) for sort in table.sorts)]:
         makers.append(_lookup)
     if depth > 0:
         makers += [_arithmetic, _ite]
@@ -207,9 +82,9 @@ def read_of(scope: Scope, variable: Declared) -> Term:
 
 
 def _lookup(scope: Scope, depth: int) -> Term:
-    table = scope.pick([t for t in scope.tables if all(scope.named(s) for s in t.sorts)])
+    table = scope.pick([table for table in scope.tables if all(scope.named(sort) for sort in table.sorts)])
     names = scope.indices(table.sorts)
-    return lambda symbols: table[_index(symbols, names)]
+    return lambda symbols: table[index_of(symbols, names)]
 
 
 def _arithmetic(scope: Scope, depth: int) -> Term:
@@ -268,13 +143,13 @@ def boolean(scope: Scope, depth: int) -> Term:
         makers += [_read_boolean] * 3
     if scope.readable(enum.Enum):
         makers += [_is_member] * 3
-    if any(len(scope.named(s)) > 1 for s in scope.sorts):
+    if any(len(scope.named(sort)) > 1 for sort in scope.sorts):
         makers.append(_compare_elements)
     if depth > 0:
         makers += [_connective] * 2
         if scope.sorts:
             makers += [_quantified] * 2
-        if any(scope.machine.sorts[s].ordered for s in scope.names.values()):
+        if any(scope.machine.sorts[sort].ordered for sort in scope.names.values()):
             makers.append(_first)
         if scope.actions:
             makers.append(_enabled)
@@ -363,7 +238,7 @@ def _is_member(scope: Scope, depth: int) -> Term:
 
 
 def _compare_elements(scope: Scope, depth: int) -> Term:
-    sort = scope.pick([s for s in scope.sorts if len(scope.named(s)) > 1])
+    sort = scope.pick([candidate for candidate in scope.sorts if len(scope.named(candidate)) > 1])
     left, right = scope.draw(st.permutations(scope.named(sort)))[:2]
     operators = ("==", "!=", "<", "<=", ">", ">=") if scope.machine.sorts[sort].ordered else ("==", "!=")
     operator = scope.pick(operators)
@@ -396,7 +271,7 @@ def _quantified(scope: Scope, depth: int) -> Term:
 
 
 def _first(scope: Scope, depth: int) -> Term:
-    name = scope.pick([n for n, s in scope.names.items() if scope.machine.sorts[s].ordered])
+    name = scope.pick([name for name, sort in scope.names.items() if scope.machine.sorts[sort].ordered])
     bound = scope.fresh()
     body = boolean(scope.inside(bound, scope.names[name]), depth)
     return lambda symbols: first(symbols[name], lambda x: body({**symbols, bound: x}))
@@ -404,13 +279,13 @@ def _first(scope: Scope, depth: int) -> Term:
 
 def _enabled(scope: Scope, depth: int) -> Term:
     action = scope.pick(scope.actions)
-    wanted = [type(p) for p in _parameters(scope, action) if isinstance(p, Sort)]
+    wanted = [type(parameter) for parameter in _parameters(scope, action) if isinstance(parameter, Sort)]
     machine = scope.machine
-    if wanted and all(scope.named(s) for s in wanted) and scope.draw(st.booleans()):
+    if wanted and all(scope.named(sort) for sort in wanted) and scope.draw(st.booleans()):
         names = scope.indices(wanted)
-        return lambda symbols: machine.enabled(action, *(symbols[n] for n in names))
+        return lambda symbols: machine.enabled(action, *(symbols[name] for name in names))
     return lambda _: machine.enabled(action)
 
 
 def _parameters(scope: Scope, action: Callable[..., Any]) -> tuple[Symbol, ...]:
-    return next(a.parameters for a in scope.machine.actions if a.name == action.__name__)
+    return next(declared.parameters for declared in scope.machine.actions if declared.name == action.__name__)

@@ -11,7 +11,7 @@ from hypothesis.strategies import DrawFn
 from model.language import Machine
 from model.strategies.liveness import draw_liveness
 from model.strategies.machines import RandomMachine, draw_machine
-from model.strategies.terms import Scope
+from model.strategies.scope import Scope
 
 
 @st.composite
