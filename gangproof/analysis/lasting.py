@@ -137,8 +137,7 @@ class _Prover:
         key = question, tuple(copies.items())
         if key not in self._answers or (self._answers[key].verdict is Verdict.UNKNOWN and states > _LIKELY_STATES):
             cluster = self._arrivals.with_copies(copies)
-            analysis = Analysis(cluster, self._policy)
-            analysis.sample_runs = 0  # these gangs are copies, so no order of them is the ordinary one
+            analysis = Analysis.of_made_up_gangs(cluster, self._policy)
             found = verify(
                 cluster, questions=[question], time_limit=self._seconds, max_states=states, analysis=analysis
             )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
@@ -13,6 +13,7 @@ from gangproof.output.document import (
     Details,
     Headline,
     Hint,
+    Labelled,
     Lines,
     Medium,
     Only,
@@ -27,7 +28,7 @@ from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_wor
 from gangproof.review.details import details, first_lines
 from gangproof.review.difference import Changes
 from gangproof.review.draws.answer import coverage_blocks, draws_headline, setting_blocks, workload_blocks
-from gangproof.review.effects import doubt_list, effect_list
+from gangproof.review.effects import doubt_list, effect_list, paragraphs
 from gangproof.review.fixes.report import describe, fix_lines
 from gangproof.review.loops import loops_clause
 from gangproof.review.problems import Problem, is_drawn, open_questions, remedies
@@ -108,26 +109,29 @@ def _short(
         yield draws_headline(draws)
     if breaking:
         yield from workload_blocks(breaking)
+    # The setting follows the problem that it removes, unless the input has other problems.
+    setting = list(setting_blocks(breaking.settings, verbose=verbose)) if breaking else []
+    yield from setting if own else ()
     yield Lines(list(_problems(found, count)))
     questions = open_questions(review, found)[: None if verbose else max(count - len(found), 0)]
     yield Lines([_problem(question) for question in questions])
     if is_about_input:
-        yield Only(Medium.TERMINAL, [_lines(_fixes(review, found, count, verbose, Medium.TERMINAL))])
-        yield Only(~Medium.TERMINAL, [_lines(_fixes(review, found, count, verbose=True, medium=Medium.COMMENT))])
-    if breaking:
-        yield from setting_blocks(breaking.settings, verbose=verbose)
+        yield Only(Medium.TERMINAL, [paragraphs(_fixes(review, found, count, verbose, Medium.TERMINAL))])
+        yield Only(~Medium.TERMINAL, [paragraphs(_fixes(review, found, count, verbose=True, medium=Medium.COMMENT))])
+    yield from () if own else setting
     yield Lines(list(_verdicts(review, found)))
     if draws:
         yield from coverage_blocks(draws, cluster_in_words(review), verbose=verbose)
     if review.subject.has_gangs:
-        finding = review.placed.finding
-        loss = list(finding.blocks()) if finding.lost else []
-        yield Lines([_lines(_outlooks(review)), *loss, one_line(placement_summary(review))])
-    yield _lines(_notes(review, notes))
+        yield Lines([paragraphs(_outlooks(review)), *_loss(review), one_line(placement_summary(review))])
+    yield paragraphs(_notes(review, notes))
 
 
-def _lines(texts: Iterable[str | Hint]) -> Lines:
-    return Lines([one_line(text) if isinstance(text, str) else text for text in texts])
+def _loss(review: Review) -> Iterator[Block]:
+    """Yield what the scheduler's choice of nodes loses, as ``compare`` says it."""
+    if (finding := review.placed.finding()).lost:
+        yield Only(Medium.TERMINAL, list(finding.blocks()))
+        yield Only(~Medium.TERMINAL, list(review.placed.finding(is_view=True).blocks()))
 
 
 def _more(count: int, noun: str) -> Hint:
@@ -136,7 +140,8 @@ def _more(count: int, noun: str) -> Hint:
 
 def _problems(found: Sequence[Problem], count: int) -> Iterator[Block]:
     for number, problem in enumerate(found[:count], 1):
-        yield _problem(problem, f"{number}. ")
+        yield Only(~Medium.COMMENT, [_problem(problem, f"{number}. ")])
+        yield Only(Medium.COMMENT, [Labelled(f"Problem {number}", " ".join([f"{problem.title}.", *problem.why]))])
     if rest := len(found[count:]):
         yield _more(rest, "problem")
 

@@ -7,6 +7,7 @@ from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.samples import PoolSamples
+from gangproof.output.rows import Row, number
 from gangproof.output.text import counted
 from reference.cluster import Reason, ReasonCode
 from reference.errors import series
@@ -96,3 +97,15 @@ def cause_key(reason: Reason) -> tuple[str, ...]:
     code = str(details.get("cause", reason.code.value))
     code = ReasonCode.QUOTA.value if code == ReasonCode.QUOTA_HELD.value else code
     return code, *(str(details.get(key, "")) for key in ("queue", "quota", "user", "group", "resource"))
+
+
+def outlook_row(diagnosis: Diagnosis | None) -> Row:
+    """Return the columns about a pending gang, for the rows of a result. They are empty for a gang that starts."""
+    return {
+        "outlook": diagnosis.outlook.value if diagnosis else "",
+        "cause": diagnosis.reason.code.value if diagnosis else "",
+        "reason": str(diagnosis.reason) if diagnosis else "",
+        "advice": diagnosis.advice if diagnosis else "",
+        "bound_pods": number(diagnosis.bound if diagnosis else None),
+        "minimum_pods": number(diagnosis.minimum if diagnosis else None),
+    }

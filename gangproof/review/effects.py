@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.diagnosis import Outlook
@@ -36,6 +36,11 @@ _STATES: Final = {
     Outlook.EXTERNAL.value: "waits for a user or controller",
 }
 """The states of a gang whose names in JSON do not explain themselves."""
+
+
+def paragraphs(texts: Iterable[str | Hint]) -> Lines:
+    """Return the texts as a group of paragraphs, each on one line whatever the names in it."""
+    return Lines([one_line(text) if isinstance(text, str) else text for text in texts])
 
 
 def effect_list(changed: Changes, *, verbose: bool = False) -> Lines:

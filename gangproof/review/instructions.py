@@ -1,47 +1,89 @@
-"""The patch and the commands of a change, for a reader who copies them from a page."""
+"""How to apply a change: a patch for the input files, and steps for the cluster.
+
+A directory of fixes has these as files. The reader of a page has only the page, and copies them from there.
+"""
 
 from __future__ import annotations
 
 import itertools
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+import textwrap
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from gangproof.analysis.editing.shell import block
 from gangproof.analysis.editing.steps import Attachment, Step
 from gangproof.output.document import Block, Code, Details, Labelled
+from gangproof.runtime.files import write_text
 from reference.errors import one_line
 
 
-def instructions(stem: str, diff: str, base: Path, steps: Sequence[Step]) -> list[Block]:
-    """Return the change of the input files, and that of the cluster. ``stem`` begins the name of each file to save."""
-    blocks: list[Block] = []
-    if diff:
-        command = shlex.join(["patch", "-p1", "--binary", "-i", f"{stem}.diff"])
-        where = "the directory in which the review ran" if base == Path.cwd() else str(base)
-        how: list[Block] = [f"Save this as {stem}.diff in {where}:", Code(diff), "Then run there:", Code(command)]
-        blocks.append(Details("The patch for your files", lambda: how))
-    if steps:
-        names, commands = file_names(stem, steps), list[Block]()
-        for file, name in names.items():
-            commands += [f"Save this as {name}:", Code(file.content)]
-        commands += step_blocks(steps, names)
-        blocks.append(Details("The commands for the cluster", lambda: commands))
-    return blocks
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Instructions:
+    """``stem`` begins the name of each file. The paths in ``diff`` start at ``base``."""
 
+    stem: str
+    steps: Sequence[Step]
+    diff: str = ""
+    base: Path = Path()
 
-def file_names(stem: str, steps: Sequence[Step]) -> dict[Attachment, str]:
-    """Return the name of each file that the steps use."""
-    files = dict.fromkeys(step.attachment for step in steps if step.attachment)
-    return {file: f"{stem}-{number}{file.suffix}" for number, file in enumerate(files, 1)}
+    @property
+    def files(self) -> dict[Attachment, str]:
+        """The name of each file that the steps read. The patches have the first numbers."""
+        files = dict.fromkeys(step.attachment for step in self.steps if step.attachment)
+        in_order = sorted(files, key=lambda file: file.suffix != ".jsonpatch")
+        return {file: f"{self.stem}-{number}{file.suffix}" for number, file in enumerate(in_order, 1)}
 
+    def step_texts(self, directory: Path = Path()) -> list[str]:
+        """Return each step as its command or as what to do by hand, if the files are in ``directory``."""
+        paths = {file: str(directory / name) for file, name in self.files.items()}
+        return [step.by_hand or step.command(paths[step.attachment] if step.attachment else "") for step in self.steps]
 
-def step_blocks(steps: Sequence[Step], names: Mapping[Attachment, str]) -> Iterator[Block]:
-    """Yield the steps in order. ``names`` are the paths of their files."""
-    for are_commands, run in itertools.groupby(steps, key=lambda step: bool(step.words)):
-        if are_commands:
-            commands = (step.command(names[step.attachment] if step.attachment else "") for step in run)
-            # -x shows how far it got. -C keeps a second attempt from emptying the only copy of a deleted workload.
-            yield from ("Paste this as a whole:", Code(block(commands, "Cx")))
-        else:
-            yield from (Labelled("By hand", one_line(step.by_hand)) for step in run)
+    def blocks(self) -> Iterator[Block]:
+        """Yield the patch and the commands, folded away, for a reader who saves the files."""
+        if self.diff:
+            yield Details("The patch for your files", self._patch_blocks)
+        if self.steps:
+            yield Details("The commands for the cluster", self._step_blocks)
+
+    def _patch_blocks(self) -> Iterator[Block]:
+        where = "the directory in which the review ran" if self.base == Path.cwd() else self.base
+        yield f"Save this as {self.stem}.diff in {where}:"
+        yield Code(self.diff)
+        yield "Then run there:"
+        yield Code(shlex.join(["patch", "-p1", "--binary", "-i", f"{self.stem}.diff"]))
+
+    def _step_blocks(self) -> Iterator[Block]:
+        for file, name in self.files.items():
+            yield f"Save this as {name}:"
+            yield Code(file.content)
+        for is_script, text in self._scripts(Path()):
+            yield from ("Paste this as a whole:", Code(text)) if is_script else (Labelled("By hand", text),)
+
+    def write(self, directory: Path) -> list[str]:
+        """Write the files into an existing directory, and return the lines that say how to apply them."""
+        directory, lines = directory.resolve(), []
+        if self.diff:
+            patch = directory / f"{self.stem}.diff"
+            write_text(patch, self.diff)
+            command = ["patch", "-p1", "--binary", "-d", str(self.base), "-i", str(patch)]
+            lines.append(f"  To your files:  {shlex.join(command)}")
+        for file, name in self.files.items():
+            write_text(directory / name, file.content)
+        for is_script, text in self._scripts(directory):
+            lines += (
+                ["  To the cluster:", textwrap.indent(text, "    ")] if is_script else [f"  By hand:        {text}"]
+            )
+        return lines
+
+    def _scripts(self, directory: Path) -> Iterator[tuple[bool, str]]:
+        """Yield each run of commands as one script, and each step by hand. The flag tells which it is."""
+        pairs = zip(self.steps, self.step_texts(directory), strict=True)
+        for are_commands, run in itertools.groupby(pairs, key=lambda pair: bool(pair[0].words)):
+            texts = [text for _, text in run]
+            if are_commands:
+                # -x shows how far it got. -C keeps a second attempt from emptying the only copy of a deleted workload.
+                yield True, block(texts, "Cx")
+            else:
+                yield from ((False, one_line(text)) for text in texts)

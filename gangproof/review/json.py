@@ -15,9 +15,9 @@ from gangproof.review.actions import Action, actions
 from gangproof.review.build import Review
 from gangproof.review.difference import Change, Changes
 from gangproof.review.draws.results import TriedSetting
-from gangproof.review.fixes.report import attachments, named, without_fix
+from gangproof.review.fixes.report import named, without_fix
 from gangproof.review.fixes.results import Fix, Fixes, Problem
-from gangproof.review.instructions import file_names
+from gangproof.review.instructions import Instructions
 from gangproof.review.lint.answer import FINDING
 from gangproof.review.placing import Placed
 from model.results.verdict import Verdict
@@ -67,8 +67,7 @@ def _verdicts(own: _NamedFix) -> dict[str, str]:
 
 
 def _steps(own: _NamedFix) -> list[str]:
-    files = attachments(own.name, own.fix)
-    return [step.by_hand or step.command(files[step.attachment] if step.attachment else "") for step in own.fix.steps]
+    return Instructions(stem=own.name, steps=own.fix.steps).step_texts()
 
 
 def _rejected(own: _NamedProblem) -> list[Rejected]:
@@ -193,14 +192,13 @@ def _stranded(review: Review) -> Stranded | None:
 
 
 def _setting_steps(setting: TriedSetting) -> list[str]:
-    files = file_names("setting", setting.steps)
-    return [step.by_hand or step.command(files[step.attachment] if step.attachment else "") for step in setting.steps]
+    return setting.instructions.step_texts()
 
 
 _SETTING = View(
     "TriedSetting",
     "Changes of the configuration, tried with new draws. remaining is what one of those still shows, or empty.",
-    "changes prices cautions tried undecided remaining diff",
+    "changes prices cautions tried undecided remaining instructions.diff",
     steps=_setting_steps,
 )
 _BREAKING = View(

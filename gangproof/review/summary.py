@@ -158,7 +158,7 @@ def headline(review: Review, problems: int) -> str:
 
 def placement_summary(review: Review) -> str:
     """Compare the scheduler with the best placement, and say what that placement is free to ignore."""
-    loss = "" if review.placed.finding.lost else review.placed.loss_clause
+    loss = "" if review.placed.finding().lost else review.placed.loss_clause
     opening = f"{loss[0].upper()}{loss[1:]}." if loss else ""
     sentences = (opening, _admission_summary(review), _admitted_without_room(review), review.placed.dropped_text)
     return " ".join(filter(None, sentences))

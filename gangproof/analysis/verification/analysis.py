@@ -12,6 +12,7 @@ from gangproof.analysis.opening import Opening
 from gangproof.analysis.reductions import Reduced
 from gangproof.analysis.regions import Region, regions_of
 from gangproof.analysis.verification.parts import Part
+from reference.cluster import Cluster
 from reference.dynamics import Transitions
 
 _FEW_ROUNDS: Final = 4
@@ -19,6 +20,13 @@ _FEW_ROUNDS: Final = 4
 
 class Analysis(Facts):
     """Each search is resumed by the next question that needs it."""
+
+    @classmethod
+    def of_made_up_gangs(cls, cluster: Cluster, policy: str) -> Analysis:
+        """Return one without sample runs. For copies and drawn gangs, no order is the ordinary one."""
+        analysis = cls(cluster, policy)
+        analysis.sample_runs = 0
+        return analysis
 
     @cached_property
     def impasse(self) -> ImpasseProof:

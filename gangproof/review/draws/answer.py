@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -15,14 +14,10 @@ from gangproof.output.document import (
     Hint,
     Labelled,
     Lines,
-    Medium,
-    Only,
-    Section,
     Table,
 )
 from gangproof.output.text import counted, to_text
 from gangproof.review.draws.results import Breaking, BreakingGang, Draws, DrawsOutcome, SettingSearch, TriedSetting
-from gangproof.review.instructions import file_names, instructions, step_blocks
 from gangproof.runtime.files import write_text
 from reference.errors import one_line, series
 
@@ -62,8 +57,7 @@ def setting_blocks(search: SettingSearch, *, verbose: bool = False) -> Iterator[
     """Yield the setting that removes the flaw with its price, or else say that none does."""
     if search.found:
         yield setting_sentence(search.found)
-        steps = instructions("setting", search.found.diff, search.found.base, search.found.steps)
-        yield Only(Medium.NOTEBOOK | Medium.PAGE, steps)
+        yield from search.found.instructions.blocks()
     elif search.timed_out:
         yield Hint("The time ran out before a setting that removes it was found", command="--time-limit gives it more")
     elif search.refuted:
@@ -96,18 +90,8 @@ def setting_sentence(setting: TriedSetting) -> Block:
 
 def write_setting(setting: TriedSetting, directory: Path, name: str) -> None:
     """Write the files of a setting into an existing directory, and a text with this name that says how to apply it."""
-    folder = directory.resolve()
-    blocks = [setting_sentence(setting)]
-    if setting.diff:
-        write_text(folder / "setting.diff", setting.diff)
-        command = ["patch", "-p1", "--binary", "-d", str(setting.base), "-i", str(folder / "setting.diff")]
-        blocks.append(Section("To your files:", [Code(shlex.join(command))]))
-    paths = file_names(str(folder / "setting"), setting.steps)
-    for file, path in paths.items():
-        write_text(Path(path), file.content)
-    if setting.steps:
-        blocks.append(Section("To the cluster:", list(step_blocks(setting.steps, paths))))
-    write_text(folder / name, to_text(blocks) + "\n")
+    lines = [to_text([setting_sentence(setting)]), *setting.instructions.write(directory)]
+    write_text(directory / name, "\n".join(lines) + "\n")
 
 
 def _changes(setting: TriedSetting) -> str:

@@ -55,6 +55,8 @@ def _instead_of_holding(check: Check, summary: str, *, has_passed: bool = False)
     """What holds for the gangs of the input, if it has any, says nothing about others."""
     if check.result.verdict is not Verdict.HOLDS:
         return check
+    if any(not gang.is_running_service for gang in check.cluster.gangs().values()):
+        summary = f"holds for the gangs of the input; {summary}"
     result = Result(check.result.question, Verdict.UNKNOWN, summary, caveats=check.result.caveats)
     return replace(check, result=result, is_drawn=True, has_passed=has_passed)
 

@@ -139,9 +139,7 @@ class Judge:
 
     def _analysis(self, workload: Workload) -> Analysis:
         cluster = self.source_with(workload).cluster
-        analysis = Analysis(cluster, default_policy(cluster))
-        analysis.sample_runs = 0  # these gangs are made up, so no order of them is the ordinary one
-        return analysis
+        return Analysis.of_made_up_gangs(cluster, default_policy(cluster))
 
     @staticmethod
     def _verified(analysis: Analysis, questions: list[Question]) -> dict[Question, Result]:

@@ -5,11 +5,10 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import Any
 
-from gangproof.analysis.editing.steps import Step
 from gangproof.analysis.editing.text import as_yaml
+from gangproof.review.instructions import Instructions
 
 
 class DrawsOutcome(enum.Enum):
@@ -43,10 +42,7 @@ class TriedSetting:
     undecided: int = 0
     remaining: str = ""
     """What a drawn workload still shows, if anything."""
-    diff: str = ""
-    base: Path = field(default=Path(), metadata={"json": False})
-    """Where the paths of ``diff`` start."""
-    steps: tuple[Step, ...] = ()
+    instructions: Instructions
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

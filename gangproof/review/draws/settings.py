@@ -29,6 +29,7 @@ from gangproof.review.draws.tenants import quota_resource
 from gangproof.review.fixes.forecast import remedies_of
 from gangproof.review.fixes.patches import base_directory, patched_texts, unified_diff
 from gangproof.review.fixes.plan import Plan, Refused
+from gangproof.review.instructions import Instructions
 from gangproof.systems.remedies.scope import Scope
 from gangproof.systems.remedies.setting import Change, Risk
 from reference.cluster import Reason, Settings
@@ -170,8 +171,8 @@ class SettingsTrials:
         if change.risk in (Risk.WORKLOAD, Risk.NODES) or change.resubmits or change.deletes or change.requeues:
             return False
         objects = filter(None, map(self._judge.source.object_of, change.edits))
-        if any(edited.kind == "ResourceQuota" for edited in objects):
-            return False  # see _quota_removals
+        if any(edited.kind in ("Node", "ResourceQuota") for edited in objects):
+            return False  # more room only moves a limit; see also _quota_removals
         return all(address(edit)[0] in self._documents for edit in (*change.edits, *change.effects))
 
     def _judge_after(self, candidate: _Candidate) -> Judge | None:
@@ -192,7 +193,8 @@ class SettingsTrials:
         documents = self._files.collection.documents
         base = base_directory([root.document.file for root in documents])
         diff = unified_diff(patched_texts(documents, plan.edits, plan.additions), base)
-        return replace(_in_words(trial), diff=diff, base=base, steps=plan.steps())
+        setting = _in_words(trial)
+        return replace(setting, instructions=replace(setting.instructions, steps=plan.steps(), diff=diff, base=base))
 
 
 def _quota_removals(scope: Scope) -> Iterator[Change]:
@@ -235,4 +237,5 @@ def _in_words(trial: _Trial) -> TriedSetting:
         tried=len(tally.tried),
         undecided=tally.undecided,
         remaining=tally.worst.text if tally.worst else "",
+        instructions=Instructions(stem="setting", steps=()),
     )

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-import itertools
 import re
-import shlex
-import textwrap
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 from gangproof.analysis.conditions import provided_that
-from gangproof.analysis.editing.shell import block
-from gangproof.analysis.editing.steps import Attachment
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.output.document import Medium
 from gangproof.output.text import counted, paragraph, to_text
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
 from gangproof.review.fixes.results import Fix, Fixes, Problem
+from gangproof.review.instructions import Instructions
 from gangproof.runtime.files import write_text
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.errors import one_line, series
@@ -237,31 +233,7 @@ def _write_fix(stem: str, fix: Fix, base: Path, directory: Path) -> list[str]:
     lines = ["", paragraph(describe(fix))]
     if len(fix.changes) > _SHOWN:
         lines += [paragraph(one_line(f"  - {each}"), indent="    ") for each in fix.changes]
-    if fix.diff:
-        write_text(file := directory.resolve() / f"{stem}.diff", fix.diff)
-        command = ["patch", "-p1", "--binary", "-d", str(base), "-i", str(file)]
-        lines.append(f"  To your files:  {shlex.join(command)}")
-    files = attachments(stem, fix)
-    for attachment, name in files.items():
-        write_text(directory / name, attachment.content)
-    paths = {attachment: str(directory.resolve() / name) for attachment, name in files.items()}
-    for are_commands, steps in itertools.groupby(fix.steps, key=lambda step: bool(step.words)):
-        if are_commands:
-            commands = (step.command(paths[step.attachment] if step.attachment else "") for step in steps)
-            # -x shows how far it got. -C keeps a second attempt from emptying the only copy of a deleted workload.
-            lines += ["  To the cluster:", textwrap.indent(block(commands, "Cx"), "    ")]
-        else:
-            lines += (f"  By hand:        {one_line(step.by_hand)}" for step in steps)
-    return lines
-
-
-def attachments(stem: str, fix: Fix) -> dict[Attachment, str]:
-    """Return the name of each file that the steps of a fix read. The patches have the first numbers."""
-    files = sorted(
-        dict.fromkeys(each.attachment for each in fix.steps if each.attachment),
-        key=lambda each: each.suffix != ".jsonpatch",
-    )
-    return {each: f"{stem}-{i}{each.suffix}" for i, each in enumerate(files, 1)}
+    return lines + Instructions(stem=stem, steps=fix.steps, diff=fix.diff, base=base).write(directory)
 
 
 def named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:

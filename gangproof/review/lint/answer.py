@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Section
 from gangproof.output.json_views import At, View, each, texts
+from gangproof.output.rows import Row
 from gangproof.output.text import counted
 from gangproof.placements.wording.placement import validation_line
 from gangproof.review.lint.rules import SOURCES, Finding
@@ -44,6 +45,11 @@ class Linted(Answer):
     has_unapplied_manifests: bool = field(default=False, kw_only=True, repr=False)
 
     json_format = Json("lint", LINT)
+
+    @property
+    def rows(self) -> list[Row]:
+        """A row for each finding, with its first place."""
+        return [{"rule": found.rule.value, "where": found.where[0], "why": found.why} for found in self.findings]
 
     @property
     def exit_status(self) -> int:

@@ -10,7 +10,19 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.inputs.loading import RAY
 from gangproof.output.answer import first_that_fits
-from gangproof.output.document import Block, Bullets, Details, Headline, Labelled, Lines, Section, Table
+from gangproof.output.document import (
+    Block,
+    Bullets,
+    Details,
+    Headline,
+    Hint,
+    Labelled,
+    Lines,
+    Medium,
+    Only,
+    Section,
+    Table,
+)
 from gangproof.output.document import Status as Tag
 from gangproof.output.text import counted
 from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
@@ -104,7 +116,8 @@ def _summary(report: PendingReport, size: _Size) -> Iterator[Block]:
         yield _list("Predicted to start, but the cluster last reported:", items)
     if report.pending:
         more = "; --verbose lists every cause" if size.causes else ""
-        yield f"Add a gang's name to see what would make it fit{more}."
+        advice = "Add a gang's name to see what would make it fit"
+        yield Hint(command=advice + more, python=advice)
 
 
 def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[Block]:
@@ -159,7 +172,7 @@ def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterat
     elif not found.complete:
         yield "There may be more blocking sets and more corrections."
     if report.pending and report.policy != RAY:
-        yield _SEARCH.format(found.gang) + (_SMALLER if found.corrections else "")
+        yield Only(Medium.TERMINAL, [_SEARCH.format(found.gang) + (_SMALLER if found.corrections else "")])
 
 
 def _state(gang: Diagnosis) -> str:
@@ -178,7 +191,7 @@ def _constraints(found: Explanation, verbose: bool) -> Iterator[Block]:
         yield _list(f"{'Or' if i else 'It fits now'} with {changes}:", correction.steps)
     if (others, corrections) != (found.other_blocking, found.corrections):
         sets, ways = counted(len(found.other_blocking) + 1, "blocking set"), counted(len(found.corrections), "way")
-        yield f"--verbose lists {sets} and {ways} to make it fit."
+        yield Hint(command=f"--verbose lists {sets} and {ways} to make it fit")
 
 
 def _holders(gang: Diagnosis, count: int | None = None) -> str:

@@ -30,7 +30,9 @@ from gangproof.inputs.kinds import Nodes
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.output.answer import Answer, Json
+from gangproof.output.rows import Row
 from gangproof.placements.policy_grid import one_setting
+from gangproof.review.causes import outlook_row
 from gangproof.review.pending.answer import pending_document
 from gangproof.review.pending.json import PENDING
 from gangproof.runtime.arguments import with_checked_limits
@@ -88,6 +90,11 @@ class PendingReport(Answer):
     def exit_status(self) -> int:
         """3 if a part of the answer is unknown."""
         return 0 if self.is_decided else 3
+
+    @property
+    def rows(self) -> list[Row]:
+        """A row for each gang that stays pending."""
+        return [{"gang": diagnosis.gang, **outlook_row(diagnosis)} for diagnosis in self.pending]
 
     @property
     def doubts(self) -> dict[str, str]:

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
-from gangproof.output.document import Block, Headline, Lines
+from gangproof.output.document import Block, Headline, Hint, Lines, Medium, Only
 from gangproof.output.text import counted
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
 from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
 from gangproof.review.causes import cause_sentence, is_same_quota
-from gangproof.review.effects import doubt_list, effect_list
+from gangproof.review.effects import doubt_list, effect_list, paragraphs
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
 from gangproof.review.whatif.timing import StartTime
@@ -40,18 +40,14 @@ def what_if_document(result: WhatIf, *, verbose: bool = False) -> Iterator[Block
         yield Headline(one_line(first_line))
     yield loop_paragraphs(result.loops)
     yield from _answers(result, verbose)
-    yield _lines(_harms(result, verbose))
+    yield paragraphs(_harms(result, verbose))
     if changed:
         yield effect_list(changed, verbose=verbose) if changed.effects else _NO_EFFECT
     if _needs_help(result):
-        yield Lines([_NEXT_STEP])
+        yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])
     yield doubt_list(changed, caveats) if changed else caveat_list(result.caveats, caveats)
     yield validation_line(result.snapshot.has_unapplied_manifests)
     yield release_line(result.release)
-
-
-def _lines(texts: Iterable[str]) -> Lines:
-    return Lines(list(map(one_line, texts)))
 
 
 def _first_line(result: WhatIf) -> str:
@@ -76,11 +72,12 @@ def _answers(result: WhatIf, verbose: bool) -> Iterator[Block]:
         else:
             opening = list(_pending(own, pending, explained))
             explained += [] if verbose or pending.starts_in_likeliest_order else [pending]
-        yield _lines([*opening, *_consequences(own, verbose)])
+        yield paragraphs([*opening, *_consequences(own, verbose)])
         yield from plan_details(own[0].advised_plan, with_commands=verbose)
     if rest := [each for own in groups[len(shown) :] for each in own]:
         waiting = sum(not each.starts for each in rest)
-        yield f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now); --verbose lists all"
+        more = f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now)"
+        yield Hint(more, command="--verbose lists all", python="rows has them all")
 
 
 def _harms(result: WhatIf, verbose: bool) -> Iterator[str]:
@@ -161,7 +158,7 @@ def _cause(reason: Reason, explained: Sequence[Diagnosis]) -> str:
     return cause_sentence(reason)
 
 
-def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str]:
+def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str | Hint]:
     answer, is_one = alike[0], not alike[1:]
     lost = Counter[tuple[str, int]]()
     for victim in (victim for each in alike for victim in each.evicts):
@@ -178,8 +175,9 @@ def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str]:
     if answer.start_time:
         yield _start(answer.start_time)
     if (plan := answer.advised_plan) and (plan.has_room or plan.obstacle):
-        hint = " --verbose has the commands." if plan.commands and not verbose else ""
-        yield plan_text(plan) + hint
+        yield plan_text(plan)
+        if plan.commands and not verbose:
+            yield Hint(command="--verbose has the commands")
     elif answer.moves:
         yield _moves(answer.moves)
 

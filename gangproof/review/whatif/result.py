@@ -10,6 +10,8 @@ from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.verification import Verdict
 from gangproof.inputs.about import AboutCluster
 from gangproof.output.answer import Json
+from gangproof.output.rows import Row
+from gangproof.review.causes import outlook_row
 from gangproof.review.whatif.answer import what_if_document
 from gangproof.review.whatif.json import WHAT_IF
 from gangproof.review.whatif.timing import Prerequisites, StartTime
@@ -109,6 +111,20 @@ class WhatIf(AboutCluster):
     def exit_status(self) -> int:
         """0, 1 or 3, as `is_acceptable` is true, false or unknown."""
         return {True: 0, False: 1, None: 3}[self.is_acceptable()]
+
+    @property
+    def rows(self) -> list[Row]:
+        """A row for each submitted or named gang. The columns of the outlook are empty for one that starts."""
+        return [
+            {
+                "gang": answer.gang,
+                "starts": answer.starts,
+                "nodes": " ".join(answer.nodes),
+                "evicted_pods": sum(victim.pods for victim in answer.evicts),
+                **outlook_row(answer.diagnosis),
+            }
+            for answer in self.gangs
+        ]
 
     def is_acceptable(self) -> bool | None:
         """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""

@@ -20,6 +20,7 @@ TRACE = [
     {"name": "huge", "queue": "speech", "arrival_s": 2, "duration_s": 10, "members": 3, "gpus": 8},
 ]
 """The short job waits 99 s for room, and under kube-scheduler 6 s more for the end of its backoff."""
+STUCK = ROOT / "examples" / "stuck-gangs"
 SETTINGS = ["kubernetes", "kubernetes:config=+pack"]
 
 
@@ -48,6 +49,9 @@ TABLES = {
     "compare_over_time": (lambda: over_time().rows, "wait_ms", 52_500),
     "compared queues": (lambda: over_time().queue_rows, "wait_ms", 105_000),
     "compared jobs": (lambda: over_time().job_rows, "gpus", 24),
+    "review": (lambda: gangproof.review_cluster(STUCK).rows, "violations", 1),
+    "explain_pending": (lambda: gangproof.explain_pending(STUCK).rows, "minimum_pods", 3),
+    "what_if": (lambda: gangproof.what_if(STUCK, gangs=["speech"]).rows, "minimum_pods", 3),
     "sweep": (lambda: gangproof.sweep("gang", {"apps": [1, 2]}, workers=1).rows, "apps", 2),
     "check": (lambda: gangproof.check("reservation", quota=gangproof.Between(2, 3)).rows, "quota", 3),
 }

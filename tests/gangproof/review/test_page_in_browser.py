@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shutil
+import subprocess
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -9,6 +11,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page
 
+import gangproof
 from gangproof.review.build import Review, build, review
 from gangproof.review.difference import changes
 from gangproof.review.lint.rules import cluster_findings
@@ -16,6 +19,7 @@ from gangproof.review.page import render
 from gangproof.review.subject import Subject
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.manifests import LoadResult
+from tests.helpers.gangproof.configurations import gpu_nodes, kube_scheduler, saved
 from tests.helpers.paths import ROOT
 
 pytestmark = [pytest.mark.browser, pytest.mark.no_cover]
@@ -187,3 +191,71 @@ def test_every_row_of_a_large_cluster_can_be_found_and_sorted(visit: Visit, page
     for table, name in (("nodes", "node-1999"), ("gangs", "job-299"), ("queues", "root.team-99")):
         page.fill(f"#{table} input", name)
         assert page.locator(f"#{table} td:first-child").all_inner_texts() == [name]
+
+
+def written(folder: Path, *paths: Path, **options: object) -> str:
+    gangproof.review_cluster(*paths, output=folder / "written.html", **options)
+    return (folder / "written.html").read_text(encoding="utf-8")
+
+
+def test_the_patch_that_is_copied_from_the_page_ends_the_deadlock(visit, pages, tmp_path) -> None:
+    cluster = shutil.copytree(EXAMPLES / "stuck-gangs", tmp_path / "cluster")
+    pages["stuck"] = written(tmp_path, cluster)
+    remedy = visit("stuck").locator(".remedy").first
+    remedy.locator("details").evaluate_all("all => all.forEach(each => each.open = true)")
+    patch, command, *for_cluster = remedy.locator("pre").all_inner_texts()
+    (cluster / "fix-1.diff").write_text(patch)
+    subprocess.run(command, shell=True, cwd=cluster, check=True)
+    assert gangproof.review_cluster(cluster)["no_deadlock"]
+    assert any("kubectl patch" in text for text in for_cluster)
+
+
+def test_a_violation_in_the_snapshot_says_that_it_has_no_run(visit, pages, tmp_path) -> None:
+    pages["stuck"] = written(tmp_path, EXAMPLES / "stuck-gangs")
+    page = visit("stuck")
+    assert page.locator(".verdicts .tag.violated").first.inner_text() == "VIOLATED"
+    check = page.locator("#check-1")
+    assert (check.locator(".player").count(), "no run" in check.inner_text()) == (0, True)
+
+
+BROKEN_WORDS = """cells => cells.flatMap(cell => {
+    const texts = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT), range = document.createRange(), broken = [];
+    while (texts.nextNode()) {
+        for (const word of texts.currentNode.data.matchAll(/[a-z0-9]+/gi)) {
+            range.setStart(texts.currentNode, word.index);
+            range.setEnd(texts.currentNode, word.index + word[0].length);
+            if (new Set([...range.getClientRects()].map(box => Math.round(box.top))).size > 1) broken.push(word[0]);
+        }
+    }
+    return broken;
+})"""
+
+
+@pytest.fixture(scope="module")
+def long_run(tmp_path_factory: pytest.TempPathFactory) -> str:
+    """A deadlock of drawn gangs on 40 nodes, whose timeline is wider than any window."""
+    folder = tmp_path_factory.mktemp("long")
+    return written(folder, saved(folder, [*kube_scheduler(pods="40"), *gpu_nodes(40)]), draws=1)
+
+
+@pytest.mark.parametrize("name", ["long run", "long trace"])
+def test_a_narrow_window_breaks_no_word_of_a_table(visit, pages, long_run, name) -> None:
+    pages["long run"] = long_run
+    page = visit(name, width=640)
+    page.locator("details").evaluate_all("all => all.forEach(each => each.open = true)")
+    assert page.locator("th, td").evaluate_all(BROKEN_WORDS) == []
+    assert page.evaluate("document.documentElement.scrollWidth") <= 640
+
+
+def test_a_long_timeline_keeps_its_labels_and_the_arrow_keys(visit, pages, long_run) -> None:
+    pages["long run"] = long_run
+    page = visit("long run", width=640)
+    timeline = page.locator("#check-1 .player .scroll")
+    label = timeline.locator("th[scope=row]").first
+    left = label.bounding_box()["x"]
+    timeline.locator("th[data-step='3']").click()
+    page.keyboard.press("ArrowRight")
+    assert page.inner_text("#check-1 output").startswith("Step 4 ")
+    page.keyboard.press("End")
+    assert timeline.evaluate("element => element.scrollLeft") > 100
+    assert label.bounding_box()["x"] == pytest.approx(left, abs=1)

@@ -102,7 +102,7 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
         if subject.lists_moves or subject.compared.is_of_table:
             jobs = {*advised.harm.ends, *advised.harm.may_end, *advised.harm.interrupts}
             text += f" The moves stop {_stopped(subject, jobs, {move.pod for move in advised.moves})}."
-        return text + hint * (not subject.lists_moves)
+        return text if subject.lists_moves or subject.is_view else text + hint
     if advised and advised.has_room:
         return plan_text(advised)
     if plan.gangs:

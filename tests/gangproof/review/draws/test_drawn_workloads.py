@@ -82,7 +82,9 @@ def test_the_patch_of_the_setting_makes_other_draws_pass(name, tmp_path):
     setting = gangproof.review_cluster(file, draws=FEW, fixes=tmp_path / "fixes").draws.breaking.settings.found
     assert setting.prices
     assert not any(change.startswith("raise") for change in setting.changes)
-    subprocess.run(["patch", "-p1", "-d", setting.base, "-i", tmp_path / "fixes" / "setting.diff"], check=True)
+    subprocess.run(
+        ["patch", "-p1", "-d", setting.instructions.base, "-i", tmp_path / "fixes" / "setting.diff"], check=True
+    )
     assert gangproof.review_cluster(file, draws=2 * FEW, seed=9).draws.outcome is DrawsOutcome.PASSED
 
 

@@ -1,0 +1,35 @@
+"""A review gives its checks by name and its tables as rows, and what is sent to others names no option."""
+
+import re
+
+import pandas as pd
+import pytest
+
+import gangproof
+from tests.helpers.paths import ROOT
+
+pytestmark = pytest.mark.extended
+
+EXAMPLES = ROOT / "examples"
+OPTION = re.compile(r"--(?:verbose|json|fixes|gang|policy|time-limit|workload)\b")
+
+
+def test_a_check_is_true_only_if_it_holds():
+    result = gangproof.review_cluster(EXAMPLES / "stuck-gangs")
+    verdicts = pd.DataFrame(result.rows).set_index("question")["verdict"]
+    assert {name: bool(result[name]) for name in verdicts.index} == dict(verdicts == "holds")
+    assert set(verdicts) == {"holds", "violated"}
+    with pytest.raises(KeyError, match="no_deadlock"):
+        result["deadlock"]
+
+
+def test_lint_has_a_row_for_each_finding():
+    rows = pd.DataFrame(gangproof.lint(EXAMPLES / "stuck-gangs").rows)
+    assert list(rows["rule"]) == ["leaves-starve-each-other"]
+
+
+@pytest.mark.parametrize("names", [["stranded-gpus"], ["volcano-weights/before", "volcano-weights/after"]])
+def test_the_comment_and_the_page_name_no_option(names, tmp_path):
+    result = gangproof.review_cluster(*(EXAMPLES / name for name in names), output=tmp_path / "page.html")
+    assert OPTION.search(str(result))
+    assert OPTION.findall(result.markdown() + (tmp_path / "page.html").read_text()) == []
