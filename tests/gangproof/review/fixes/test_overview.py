@@ -70,7 +70,7 @@ def test_a_deadlock_is_one_problem_with_one_fix():
     ]
     (remedy,) = remedies([problem], found.fixes)
     assert review_text(found).count("Verified") == len(remedy.numbers) == 1
-    assert review_text(found, verbose=True).startswith(review_text(found).partition("release:")[0])
+    assert review_text(found, verbose=True).startswith(review_text(found).partition("not checked:")[0])
 
 
 def test_the_first_example_fits_30_lines(tmp_path, capsys, monkeypatch):
