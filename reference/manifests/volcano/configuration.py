@@ -9,6 +9,7 @@ from typing import Final
 from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.manifests.notices import Notices
+from reference.manifests.schemas.table import table
 from reference.parsing.document import Field, embedded_yaml
 
 _ACTIONS: Final = ("enqueue", "allocate", "backfill", "preempt", "reclaim")
@@ -29,17 +30,8 @@ _UNMODELLED_PLUGINS: Final = {
     "task-topology": Effect.NONE,
 }
 _EVICTING: Final = Effect.BLOCKS | Effect.EVICTS
-# Some flags start with "enable" and some with "enabled". Volcano silently ignores the other spelling.
-_FLAGS: Final = frozenset(
-    {
-        "enableJobOrder", "enableHierarchy", "enableJobReady", "enableJobPipelined", "enableTaskOrder",
-        "enablePreemptable", "enableReclaimable", "enablePreemptive", "enableQueueOrder", "enabledClusterOrder",
-        "enablePredicate", "enableBestNode", "enableNodeOrder", "enableTargetJob", "enableReservedNodes",
-        "enableJobEnqueued", "enabledVictim", "enableJobStarving", "enabledOverused", "enabledAllocatable",
-        "enabledHyperNodeOrder", "enabledSubJobReady", "enabledSubJobPipelined", "enabledSubJobOrder",
-        "enabledHyperNodeGradient",
-    }
-)  # fmt: skip
+_PLUGIN: Final = "volcano-scheduler.conf.conf.PluginOption"
+"""The struct that has a plugin's flags. Some start with "enable" and some with "enabled"."""
 _FILTERS: Final = ("NodeAffinity", "NodePorts", "TaintToleration", "PodAffinity", "PodTopologySpread")
 _FRACTIONS: Final = ("overcommit-factor", "hypernode.binpack.normal-pod.fading")
 _TRUTH: Final = {
@@ -117,7 +109,7 @@ def _plugin(field: Field, notices: Notices) -> PluginSettings:
     name = field.need("name", "the name of a plugin").name()
     flags: dict[str, bool] = {}
     for key, value in field.members():
-        if key in _FLAGS:
+        if table().structs[_PLUGIN].get(key) == "boolean":
             flags[key] = value.boolean()
         elif key not in ("name", "arguments"):
             notices.add(value, f"Volcano ignores the unknown flag {key} of plugin {name}", of_key=True)

@@ -31,7 +31,8 @@ def job(rng, number, gpus, nodes):
     objects = [
         obj(VOLCANO, "PodGroup", name, metadata, spec=wanted, status={"phase": "Running" if nodes[0] else "Pending"})
     ]
-    containers = [{"name": "main", "resources": {"requests": {GPU: str(gpus)}}}]
+    amounts = {GPU: str(gpus)}
+    containers = [{"name": "main", "resources": {"requests": amounts, "limits": amounts}}]
     for index, node in enumerate(nodes):
         own = metadata | {"uid": f"{name}-{index}", "annotations": {"scheduling.k8s.io/group-name": name}}
         pod = {"schedulerName": "volcano", "restartPolicy": "Never", "nodeName": node, "containers": containers}

@@ -43,8 +43,9 @@ def test_a_setting_under_which_more_gangs_wait_is_not_advised(small_gangs: int, 
 
 @pytest.mark.parametrize("calls", [2, math.inf])
 def test_spreading_stays_on_if_packing_alone_helps(calls: float) -> None:
-    small = make("batch/v1", "Job", "a", spec={"parallelism": 4, "template": template({})})
-    large = make("batch/v1", "Job", "b", spec={"parallelism": 2, "template": template({}, cpu=48, memory=384, gpus=8)})
+    small = make("batch/v1", "Job", "a", spec={"parallelism": 4, "template": template({}, restartPolicy="Never")})
+    whole_node = template({}, cpu=48, memory=384, gpus=8, restartPolicy="Never")
+    large = make("batch/v1", "Job", "b", spec={"parallelism": 2, "template": whole_node})
     cluster = read([*map(node, "abc"), small, large, owner("Deployment", "web", {"app": "web"}, 2)], System.KUBERNETES)
     (result,) = gangproof.compare(cluster, witness=False).comparison.policies
     row = Row("kubernetes", "kubernetes", None, cluster)

@@ -572,7 +572,7 @@ def test_a_stored_cluster_remembers_a_workload_that_was_not_read(tmp_path):
 def test_a_launcher_that_counts_for_the_minimum_can_take_the_place_of_a_worker(tmp_path):
     def role(count, **requests):
         pod = spec(schedulerName="volcano")
-        pod["containers"][0]["resources"]["requests"] |= requests
+        pod["containers"][0]["resources"]["limits"] = requests
         return {"replicas": count, "template": {"spec": pod}}
 
     def gpu_node(name, gpus, **own):

@@ -25,7 +25,7 @@ def service(name, selector, namespace="default"):
 
 def pod_spec(cpu=6, memory=48, gpus=1, **more):
     requests = {"cpu": str(cpu), "memory": f"{memory}Gi", **({GPU: str(gpus)} if gpus else {})}
-    return {"containers": [{"name": "main", "resources": {"requests": requests}}], **more}
+    return {"containers": [{"name": "main", "resources": {"requests": requests, "limits": requests}}], **more}
 
 
 def template(labels, **sizes):

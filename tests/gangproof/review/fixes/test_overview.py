@@ -54,7 +54,7 @@ def test_the_report_of_many_gangs_fits_one_screen(tmp_path):
 
 
 def test_a_long_problem_is_wrapped_and_not_cut(tmp_path):
-    jobs = [volcano_job(f"job-with-a-{'very-' * 8}long-name-{i}", 5, queue="q" * 60) for i in range(24)]
+    jobs = [volcano_job(f"job-with-a-{'very-' * 7}long-name-{i}", 5, queue="q" * 60) for i in range(24)]
     found = review(saved(tmp_path, [node(4), volcano_queue("q" * 60), *jobs]))
     first = next(actions(found))
     assert first.evidence[0] in " ".join(review_text(found).split())
