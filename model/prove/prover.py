@@ -1,9 +1,17 @@
-"""`prove`: which properties of a machine hold in runs of any length.
+"""`prove`: which properties of one machine hold in runs of any length.
 
-Cheap methods come first: a search of short runs, and induction over one or two steps. Lemmas are then inferred from
-reachable states. Deeper inductions and longer runs are tried on what remains.
+The cheap methods come first, and each answers what it can:
 
-These methods leave out faulty steps. So a proof counts only once no run has such a step, or `unbounded` repeats it.
+1. A search of short runs. It finds shallow violations, and is the base case of the inductions.
+2. Induction over one or two steps, in which all properties may assume each other.
+3. Induction with lemmas, which are learned from explored states.
+4. Deeper inductions, and longer runs.
+
+These methods leave out *faulty* steps, which leave a range or write a cell twice. With ``used`` in ``range(4)``, they
+would prove ``used <= 3`` even if a step added 10. So a proof is *conditional* until no run is shown to have such a
+step, or until `unbounded` has repeated it without the ranges.
+
+A proof is VACUOUS if the *premise* of its property, the ``a`` of ``implies(a, b)``, is proved never to be true.
 """
 
 from __future__ import annotations
@@ -46,6 +54,7 @@ _PREMISE_LEMMAS = 48
 _STATES_FOR_ACTIONS = 20_000
 """Explored to see each action fire, if the proof has needed no states. Random walks find the later actions."""
 _FIRST_K = 2
+"""The deepest induction before learning lemmas. Each further step costs more than a lemma does."""
 _FIRST_LENGTH = 2
 """The longest runs searched before learning lemmas. Exploration covers longer ones faster."""
 
@@ -100,7 +109,13 @@ def _not_begun(machine: Machine, properties: Collection[str], why: str, deadline
     )
     left_out = () if properties else tuple(n for n in kinds if n not in names)
     return Proof(
-        machine.name, dict(machine.parameters), claimed, left_out, -1, deadline.spent, warnings=machine.warnings
+        spec=machine.name,
+        parameters=dict(machine.parameters),
+        claimed=claimed,
+        left_out=left_out,
+        length=-1,
+        seconds=deadline.spent,
+        warnings=machine.warnings,
     )
 
 
@@ -127,19 +142,24 @@ class _Prover:
         self._repeated = Repeated(frozenset(), {}, {})
         self._left_out: Final = () if properties else tuple(p.name for p in machine.properties if p.name not in asked)
         self._open: Final = {c.name: c for c in self._claims}
+        """The claims that have no answer yet."""
         self._answers: Final[dict[str, Claimed]] = {}
         self._blocked: Final[dict[str, Blocked]] = {}
         self._unproved: Final[dict[str, str]] = {}
+        """Why Spacer has not proved a claim."""
         self._semantics: Final = Semantics(machine)
         self._encoding: Final = Encoding(self._program)
         self._runs: Final = Search(self._encoding, self._claims, deadline)
-        premises_ = premises(self._program)
-        # Premises that were not seen to be true yet.
-        self._premises: Final = {e: c for e, c in premises_.items() if e.name in self._open}
+        every_premise = premises(self._program).items()
+        self._premises: Final = {event: claim for event, claim in every_premise if event.name in self._open}
+        """Those that were not seen to be true yet, each with the claim that it never is."""
         self._never_true: set[Event] = set()
-        self._looked: str | None = None
+        self._premises_sought_in: str | None = None
+        """Where the premises were sought, such as "2,000 states"."""
         self._length = -1
-        self._why: str | None = None
+        """All runs of up to so many steps have been searched."""
+        self._ended_by: str | None = None
+        """The limit that has ended the phases early."""
 
     def _refuse(self, name: str) -> None:
         for p in self._machine.properties:
@@ -174,10 +194,10 @@ class _Prover:
         try:
             phases()
             self._rule_out_faults(phases, samples)
-            if self._looked is None:
+            if self._premises_sought_in is None:
                 self._look_for_premises()
         except OutOfTime as out:
-            self._why = str(out)
+            self._ended_by = str(out)
         for claim in list(self._open.values()):
             self._answers[claim.name] = self._unknown(claim)
         for name in self._conditional():
@@ -186,12 +206,12 @@ class _Prover:
         answers = (self._limits.apply_limits(self._with_premises(self._answers[name])) for name in rows)
         proved_built_in = NO_FAULT if self._is_faultless() else tuple({ONE_WRITE} & self._repeated.proved)
         proof = Proof(
-            self._machine.name,
-            dict(self._machine.parameters),
-            tuple(map(self._unless_trivial, answers)),
-            self._left_out,
-            self._length,
-            self._deadline.spent,
+            spec=self._machine.name,
+            parameters=dict(self._machine.parameters),
+            claimed=tuple(map(self._unless_trivial, answers)),
+            left_out=self._left_out,
+            length=self._length,
+            seconds=self._deadline.spent,
             warnings=self._machine.warnings,
             proved_built_in=proved_built_in,
             unbounded=self._repeated.unbounded if proved_built_in == (ONE_WRITE,) else {},
@@ -256,7 +276,7 @@ class _Prover:
     def _for_want_of_ranges(self, claimed: Claimed) -> Claimed:
         missing = " and ".join(name for name in NO_FAULT if name not in self._proofs())
         how = self._repeated.reasons.get(claimed.verdict.name, f"needs a proof of {missing}")
-        how += f"; {self._why}" if self._why is not None else ""
+        how += f"; {self._ended_by}" if self._ended_by is not None else ""
         return Claimed(replace(claimed.verdict, outcome=Outcome.UNKNOWN, how=how), seconds=claimed.seconds)
 
     # ---- the phases
@@ -269,11 +289,11 @@ class _Prover:
         if among is None:
             self._length = max(self._length, length if found.ended else found.length)
         for name in [n for n in self._open if n in found.traces]:
-            self._found(name, found.traces[name], Method.BOUNDED)
+            self._answer_with_trace(name, found.traces[name], Method.BOUNDED)
         if found.why is not None:
             raise OutOfTime(found.why)
 
-    def _found(self, name: str, trace: Trace, method: Method) -> None:
+    def _answer_with_trace(self, name: str, trace: Trace, method: Method) -> None:
         claim = self._open[name]
         fault = trace.steps[-1].fault if trace.steps else None
         what, outcome = ("reached", Outcome.HOLDS) if claim.is_goal else ("violated", Outcome.VIOLATED)
@@ -303,7 +323,7 @@ class _Prover:
             found, blocked = Induction(self._encoding, k, self._deadline).inductive(self._holding())
             for name, step in blocked.items():
                 if name in self._open:
-                    self._blocked[name] = self._named(step)
+                    self._blocked[name] = self._as_blocked(step)
             for name, how in found.items():
                 if name in self._open:
                     self._answer(self._inductive(self._open[name], how))
@@ -324,7 +344,7 @@ class _Prover:
             verdict = self._explored.verdict[name]
             if verdict.outcome is Outcome.VIOLATED:
                 assert verdict.trace is not None
-                self._found(name, verdict.trace, Method.EXPLORED)
+                self._answer_with_trace(name, verdict.trace, Method.EXPLORED)
         return self._explored
 
     def _strengthen(self, most: int) -> None:
@@ -347,11 +367,13 @@ class _Prover:
         whole, short = inference.invariants(wanted, self._limits.atoms)
         origins = ((short, ""), (whole, f", generalised from all {_count(len(states), 'reachable state')}"))
         for claim in self._provable():
-            found = [
-                self._with_lemmas(claim, each, origin) for each, origin in origins if each and claim.name in each.needs
+            proofs = [
+                self._with_lemmas(claim, learned, origin)
+                for learned, origin in origins
+                if learned is not None and claim.name in learned.needs
             ]
-            if found:
-                self._answer(min(found, key=lambda each: each.atoms))
+            if proofs:
+                self._answer(min(proofs, key=lambda proof: proof.atoms))
             elif short is not None and claim.name in short.blocked:
                 self._blocked[claim.name] = Blocked(1, named_state(self._machine, short.blocked[claim.name]), None)
         if self._open.keys() - self._postponed and short is not None and short.why is not None:
@@ -377,24 +399,24 @@ class _Prover:
 
     def _not_seen(self, where: str, seen: Callable[[Event], bool]) -> None:
         """Drop the premises that were ``seen``, and record ``where`` the others were searched."""
-        self._looked = where
+        self._premises_sought_in = where
         for event in [e for e in self._premises if seen(e)]:
             self._premises.pop(event)
 
     def _with_lemmas(self, claim: Claim, learned: Learned, origin: str) -> Claimed:
         rests, words = learned.rests_on(claim.name), Words(self._machine)
         lemmas = tuple(
-            Lemma(words.lemma(each.clauses, each.schema), each.atoms, each.clauses, each.schema)
-            for each in learned.lemmas_of(claim.name)
+            Lemma(words.lemma(lemma.clauses, lemma.schema), lemma.atoms, lemma.clauses, lemma.schema)
+            for lemma in learned.lemmas_of(claim.name)
         )
         helped = tuple(c.name for c in self._claims if c.name in rests and c is not claim)
         helping = sum(claim_atoms(self._machine, name) for name in helped)
-        atoms = sum(each.atoms for each in lemmas) + helping
+        atoms = sum(lemma.atoms for lemma in lemmas) + helping
         what = [_count(len(lemmas), "lemma")] if lemmas else []
         what += [f"{len(helped)} {'property' if len(helped) == 1 else 'properties'}"] if helped else []
         how = f"inductive at k = 1, with {' and '.join(what)} of {_count(atoms, 'atom')}{origin}"
         verdict = PropertyVerdict(claim.name, claim.kind, Outcome.HOLDS, how)
-        return Claimed(verdict, Method.LEMMAS, 1, lemmas, helped, helping=helping)
+        return Claimed(verdict, Method.LEMMAS, k=1, lemmas=lemmas, helped_by=helped, helping=helping)
 
     def by_spacer(self, length: int) -> None:
         """Ask Spacer for an invariant for each claim, and find a trace for each violation that it reports. Undecided
@@ -415,7 +437,7 @@ class _Prover:
     def _with_premises(self, claimed: Claimed) -> Claimed:
         """Mark a claim VACUOUS if a premise is proved never true, and mention a premise that was merely not seen."""
         verdict = claimed.verdict
-        if verdict.outcome is not Outcome.HOLDS or self._looked is None:
+        if verdict.outcome is not Outcome.HOLDS or self._premises_sought_in is None:
             return claimed
         for event in self._premises:
             if event.name == verdict.name:
@@ -425,7 +447,7 @@ class _Prover:
                     how = f"premise never true: {premise}; {verdict.how}"
                     outcome = Outcome.VACUOUS if claim.must_apply else Outcome.HOLDS
                     return replace(claimed, verdict=replace(verdict, outcome=outcome, how=how))
-                how = f"{verdict.how}; premise not seen to be true in {self._looked}: {premise}"
+                how = f"{verdict.how}; premise not seen to be true in {self._premises_sought_in}: {premise}"
                 return replace(claimed, verdict=replace(verdict, how=how))
         return claimed
 
@@ -434,7 +456,7 @@ class _Prover:
         at_start = trace is not None and not trace.steps
         return replace(claimed, verdict=unless_trivial(self._machine, claimed.verdict, is_met_initially=at_start))
 
-    def _named(self, step: BlockedStep) -> Blocked:
+    def _as_blocked(self, step: BlockedStep) -> Blocked:
         return Blocked(step.k, step.state, self._semantics.call(self._semantics.instances[step.instance]))
 
     def _unknown(self, claim: Claim) -> Claimed:
@@ -443,11 +465,11 @@ class _Prover:
             looked = f"not reached in runs of up to {self._length} steps"
         elif self._length < 0:
             looked = "no runs were searched"
-        how = f"{looked}; {self._why}" if self._why is not None else looked
+        how = f"{looked}; {self._ended_by}" if self._ended_by is not None else looked
         if claim.name in self._unproved:
             how += f"; {self._unproved[claim.name]}"
         blocked = self._blocked.get(claim.name)
-        if blocked is not None and self._why is None:
+        if blocked is not None and self._ended_by is None:
             how += f"; not inductive at k = {blocked.k}"
         verdict = PropertyVerdict(claim.name, claim.kind, Outcome.UNKNOWN, how)
         return Claimed(verdict, blocked=blocked, seconds=self._deadline.spent)

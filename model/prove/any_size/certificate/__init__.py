@@ -1,7 +1,11 @@
 """Certificates of proofs for any size and value: a second translation of the spec, with quantifiers, for cvc5.
 
-It shares `family` with the prover, and takes only lemmas, stages, ranks and `deductions` from it. A mistake in these
-modules can give a false VERIFIED:
+A bug in the prover's logic could give a false proof. So this package states each proof again, with code of its own, for
+another solver. From the prover it takes only the guesses: lemmas, stages, ranks and `deductions`. For the property
+``sum_(held[j] for j in Job) <= quota``, one *obligation* is that ``take(j)`` preserves it. The sum becomes a *counter*,
+a function of the state with laws such as "it changes by what ``held[j]`` changes by", and cvc5 must find no exception.
+
+Both share `model.parameters.family`. A mistake there, or in these modules, can give a false VERIFIED:
 
 - `formulas` has the terms, and `translation` turns the machine into them.
 - `obligations` lists what makes the claims true, and `tails` has the rules for liveness with loops.

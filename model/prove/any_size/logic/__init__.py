@@ -1,5 +1,10 @@
 """Decides whether a step preserves a condition, at every size. A mistake here gives a false proof.
 
+z3 cannot reason about a sum over any number of jobs, and is erratic with quantifiers, so it is shown neither. Take
+``sum_(held[j] for j in Job) <= quota``, and a step that adds 1 to ``held[a]``. The sum becomes one unknown, a
+*counter*, which that step is proved to raise by 1. A fact about all jobs is stated only for the few that the question
+names, such as ``a``. What is left is arithmetic over a few unknowns.
+
 - `effects` expresses a value after a step in terms of the state before it.
 - `sums`, `linear` and `terms` turn sums over sorts into counters, and `obligations` proves each rewriting.
 - `ground` instantiates the quantifiers over the `signature`. The solver sees none, so its answers are stable.

@@ -1,7 +1,11 @@
 """Candidate lemmas, guessed from the states of small instances.
 
-A template has a condition, a term and a bound: if an application is pending, its pods over all nodes sum to at most 0.
-Conditions and terms come from the spec, bounds from the states. `support` decides which candidates hold.
+A *template* has a case, a term and a bound. The cases and terms come from the spec, and the bound from the sampled
+states. With the case ``state[a] == PENDING`` and the term ``sum_(pods[a, n] for n in Node)``, which is 0 in all those
+states, the candidate is that a pending application has no pods. `support` decides which candidates really hold.
+
+A *scope* is the elements that an expression is about: ``(a,)`` in the example, and ``()`` for a total over everything.
+An *atom* is a number that is not taken apart further: a cell, or a sum.
 """
 
 from __future__ import annotations
@@ -46,10 +50,13 @@ from model.prove.any_size.logic.linear import Linear, linear
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.search.evaluation import Evaluator, distinct
 
+# In one term, and for one scope. Each pair of atoms gives two more terms.
 _MAX_ATOMS = 12
+# In a scope. A template is evaluated for each choice of its elements.
 _MAX_SYMBOLS = 3
 # The sets to try grow with this power. Four is enough for a pod that is pending, parked, placed or leaving.
 _MAX_COVER = 4
+_ZERO: Final = Const(0)
 
 Samples = Sequence[tuple[Machine, Column]]
 """States of some machines: raw values, shape (states, cells)."""
@@ -64,8 +71,11 @@ class Vocabulary:
         self._symbols: Final[dict[tuple[type[Sort], int], Sort]] = {}
         self.atoms: Final[dict[Scope, dict[str, Expr]]] = {}
         self.terms: Final[dict[Scope, dict[str, Expr]]] = {}
+        """The differences that the spec compares with a number, such as ``used + need[j] - quota``."""
         self.members: Final[dict[Scope, dict[str, Expr]]] = {}
+        """The cells that hold a member of an enum."""
         self.flags: Final[dict[Scope, dict[str, Expr]]] = {}
+        """The cells that hold a bool."""
         self.parameters: Final[dict[Scope, dict[str, Expr]]] = {}
         self.absences: Final[dict[str, Expr]] = {}
         """Conditions that no element has some flag."""
@@ -86,8 +96,8 @@ class Vocabulary:
             self._counted(expr)
         elif isinstance(expr, Op) and expr.type == BOOL and expr.args[0].type == INT:
             self._compared(minus(*expr.args))
-        for each in children(expr):
-            self._learn(each)
+        for child in children(expr):
+            self._learn(child)
 
     def _counted(self, expr: Quantified) -> None:
         """Where the spec asks whether any element has a flag, lemmas count them. That needs no witness."""
@@ -112,21 +122,23 @@ class Vocabulary:
             self._add(self.terms, Linear(0, {key: (sign * c, atom) for key, (c, atom) in form.parts.items()}).expr())
 
     def _add(self, into: dict[Scope, dict[str, Expr]], expr: Expr) -> None:
+        """Rename the free symbols, so that ``held[j]`` and ``held[k]`` are one entry."""
         free = list(free_symbols(expr))
         if len(free) > _MAX_SYMBOLS or not all(isinstance(s, Sort) for s in free):
             return
         counted: dict[type[Sort], int] = {}
-        by: dict[int, Expr] = {}
+        renaming: dict[int, Expr] = {}
         scope: list[Sort] = []
         for symbol in free:
             sort = type(symbol)
             assert issubclass(sort, Sort)
             number = counted.get(sort, 0)
             counted[sort] = number + 1
-            by[symbol.uid] = mine = self.symbol(sort, number, symbol.name)
-            scope.append(mine)
+            shared = self.symbol(sort, number, symbol.name)
+            renaming[symbol.uid] = shared
+            scope.append(shared)
         scope.sort(key=lambda s: s.uid)
-        renamed = replaced(expr, by)
+        renamed = replaced(expr, renaming)
         into.setdefault(tuple(scope), {}).setdefault(key_of(renamed), renamed)
 
     def symbol(self, sort: type[Sort], number: int, name: str = "") -> Sort:
@@ -221,33 +233,37 @@ class _InScope:
         self._rows: Final = _distinct([e for kind in kinds for e in vocabulary.within(kind, scope)], scope, samples)
         self._columns: Final[dict[int, Column]] = {}
         self._kept: Final[list[Expr]] = []
+        """The keys of ``_columns`` are identities, which stay unique only while their expressions live."""
 
     def bodies(self, with_pairs: bool) -> Iterator[Expr]:
-        v, scope = self._vocabulary, self._scope
-        atoms = list(v.atoms.get(scope, {}).values())[:_MAX_ATOMS]
+        """Yield each template that holds in the samples, without its quantifier."""
+        vocabulary, scope = self._vocabulary, self._scope
+        atoms = list(vocabulary.atoms.get(scope, {}).values())[:_MAX_ATOMS]
         pairs = [e for a, b in itertools.combinations(atoms, 2) for e in (plus(a, b), minus(a, b))]
-        terms = [*v.terms.get(scope, {}).values(), *(pairs if with_pairs else ())]
-        plain = [*atoms, *v.within(v.atoms, scope)] if scope else atoms
-        members = v.within(v.members, scope)
-        cases = [TRUE, *_cases(members), *_flags(v.within(v.flags, scope))]
+        terms = [*vocabulary.terms.get(scope, {}).values(), *(pairs if with_pairs else ())]
+        plain = [*atoms, *vocabulary.within(vocabulary.atoms, scope)] if scope else atoms
+        members = vocabulary.within(vocabulary.members, scope)
+        cases = [TRUE, *_cases(members), *_flags(vocabulary.within(vocabulary.flags, scope))]
         counts = [
-            c for a in v.within(v.atoms, scope)[:_MAX_ATOMS] for c in (same(a, _ZERO), op_of(">", BOOL, a, _ZERO))
+            c
+            for a in vocabulary.within(vocabulary.atoms, scope)[:_MAX_ATOMS]
+            for c in (same(a, _ZERO), op_of(">", BOOL, a, _ZERO))
         ]
         for term in {key_of(t): t for t in [*plain, *terms]}.values():
             yield from self._bounded(term, cases)
-        for parameter in v.within(v.parameters, scope):
+        for parameter in vocabulary.within(vocabulary.parameters, scope):
             for term in (*atoms, *pairs):
                 yield from self._against(term, parameter, cases if with_pairs else ())
-        for term in v.within(v.terms, scope):
+        for term in vocabulary.within(vocabulary.terms, scope):
             yield from self._bounded(term, cases)
-            for absence in v.absences.values():
+            for absence in vocabulary.absences.values():
                 yield from self._bounded(term, cases, given=absence)
         for term in atoms:
-            yield from self._bounded(term, [TRUE, *counts, *v.absences.values()], equal_only=True)
+            yield from self._bounded(term, [TRUE, *counts, *vocabulary.absences.values()], equal_only=True)
             yield from self._accompanied(term, [other for other in atoms if other is not term], cases)
-        for member in v.members.get(scope, {}).values():
+        for member in vocabulary.members.get(scope, {}).values():
             yield from self._among(member, [*cases, *counts])
-        for flag in v.flags.get(scope, {}).values():
+        for flag in vocabulary.flags.get(scope, {}).values():
             yield from self._one_way(flag, [*cases, *counts])
 
     def _values(self, expr: Expr) -> Column:
@@ -332,9 +348,6 @@ class _InScope:
                 yield _where(case, flag if there[0] else no(flag))
 
 
-_ZERO: Final = Const(0)
-
-
 def _covers(columns: Sequence[NDArray[np.bool_]]) -> Iterator[set[int]]:
     """The minimal sets of ``columns``, by number, that have a true value in every row."""
     found: list[set[int]] = []
@@ -382,12 +395,12 @@ def _alone(vocabulary: Vocabulary, samples: Samples) -> Iterator[tuple[Expr, Sco
         if not scope or len({type(s) for s in scope}) < len(scope):
             continue
         others = tuple(vocabulary.symbol(type(s), 1) for s in scope)
-        by: dict[int, Expr] = {s.uid: o for s, o in zip(scope, others, strict=True)}
-        for each in found.values():
-            if isinstance(each, Op) and each.op == "!=":
+        to_others: dict[int, Expr] = {s.uid: o for s, o in zip(scope, others, strict=True)}
+        for condition in found.values():
+            if isinstance(condition, Op) and condition.op == "!=":
                 continue
             equal = all_of(same(s, o) for s, o in zip(scope, others, strict=True))
-            body = op_of("=>", BOOL, both(each, replaced(each, by)), equal)
+            body = op_of("=>", BOOL, both(condition, replaced(condition, to_others)), equal)
             if values_in(body, (*scope, *others), samples).all():
                 yield body, (*scope, *others)
 
