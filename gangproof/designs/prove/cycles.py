@@ -7,7 +7,7 @@ the parameters that the user has asked about, so a VIOLATED means the same as af
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
@@ -25,7 +25,7 @@ from model.parameters.tuples import is_numeric
 from model.prove.any_value.prover import Question, prove_any_value
 from model.results.proof import Claimed, Method, Proof, Search
 from model.results.trace import in_steps
-from model.results.verdict import Outcome, ScopeVerdict, Verdict
+from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
 from specs._support.building import builder
 from specs._support.families import SpecFamily
@@ -159,27 +159,35 @@ def _keeping(instance: Instance, values: dict[str, object]) -> Instance:
 def _with_violations(proof: Proof, search: Verdict, fixed: Mapping[str, object], seconds: float) -> Proof:
     """A violation at any size overrules a proof at some. As in `check`, a faulty step counts whatever is selected."""
     rows = {claimed.verdict.name: claimed for claimed in proof.claimed}
+    unselected: dict[str, Search] = {}
+    marked_as_known = set()
     for part in search.scopes:
-        # A scope may set a parameter that the user has not asked about.
-        if all(fixed.get(name, value) == value for name, value in part.scope.parameters.items()):
-            known = {name for name, claimed in rows.items() if claimed.outcome is Outcome.VIOLATED}
-            rows |= _violations(part, {*rows, *NO_FAULT} - known, seconds)
+        if any(fixed.get(name, value) != value for name, value in part.scope.parameters.items()):
+            continue  # this scope changes a parameter that the user has not asked about
+        coverage = part.verdict.coverage
+        found_by = Search(dict(part.scope.parameters), coverage.distinct_states, coverage.complete)
+        for result in (result for result in part.verdict.properties if result.outcome is Outcome.VIOLATED):
+            if result.name not in (*rows, *NO_FAULT):
+                unselected.setdefault(result.name, found_by)
+                if result.is_known:
+                    marked_as_known.add(result.name)
+            elif result.name not in rows or rows[result.name].outcome is not Outcome.VIOLATED:
+                rows[result.name] = _violation(result, found_by, seconds)
     # The proof has the spec's own warnings already. The others are about the search, on which it does not rest.
     notes = [Note(warning) for warning in search.warnings if warning not in proof.warnings]
-    return replace(proof, claimed=tuple(rows.values()), warnings=(*proof.warnings, *notes))
+    return replace(
+        proof,
+        claimed=tuple(rows.values()),
+        warnings=(*proof.warnings, *notes),
+        left_out_violated=unselected,
+        known_violations=frozenset(marked_as_known),
+    )
 
 
-def _violations(part: ScopeVerdict, names: Collection[str], seconds: float) -> dict[str, Claimed]:
-    coverage = part.verdict.coverage
-    parameters: dict[str, Any] = dict(part.scope.parameters)
-    search = Search(parameters, coverage.distinct_states, coverage.complete)
-    where = f" with {format_values(search.parameters)}" if search.parameters else ""
-    found = {}
-    for result in part.verdict.properties:
-        if result.outcome is Outcome.VIOLATED and result.name in names:
-            told = replace(result, how=f"violated after {in_steps(len(result.trace or ()))}{where}")
-            found[result.name] = Claimed(told, Method.EXPLORED, seconds=seconds, found_by=search)
-    return found
+def _violation(result: PropertyVerdict, found_by: Search, seconds: float) -> Claimed:
+    where = f" with {format_values(found_by.parameters)}" if found_by.parameters else ""
+    told = replace(result, how=f"violated after {in_steps(len(result.trace or ()))}{where}")
+    return Claimed(told, Method.EXPLORED, seconds=seconds, found_by=found_by)
 
 
 def _liveness_command(instance: Instance, liveness: Sequence[str], search: Verdict | None) -> str:

@@ -350,6 +350,17 @@ def test_draws_overrule_a_proof_if_they_find_a_fault_at_other_sizes():
     assert prove(crowded, only="has_few_jobs")["has_few_jobs"].found_by.parameters["jobs"] == 3
 
 
+def test_the_headline_names_a_deadlock_at_which_the_draws_have_stopped():
+    def stuck(quota: int = 2) -> Machine:
+        m = counter(quota)
+        m.terminals.clear()
+        return m
+
+    proof = prove(stuck)
+    assert proof.outcome is Outcome.HOLDS
+    assert proof.other_faults == ["deadlock_free"]
+
+
 def test_draws_ignore_a_scope_that_the_proof_would_not_cover():
     def with_unchecked_scope(quota: int = 2, is_checked: bool = True) -> Machine:
         m = counter(quota, is_checked)
