@@ -11,9 +11,9 @@ from networkx import MultiDiGraph
 
 from gangproof.designs import specs
 from gangproof.designs.specs import Instance, Spec, current_machine, takes_parameters
-from gangproof.output.answer import IN_PYTHON, Answer
+from gangproof.output.answer import Answer
 from gangproof.output.diagrams import diagram
-from gangproof.output.document import Block, Code, Details, Figure
+from gangproof.output.document import Block, Code, Details, Figure, Medium, Only
 from gangproof.runtime.arguments import StrPath, check_choice
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, make_directory, write_files
@@ -47,14 +47,14 @@ class Exported(Answer):
     warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     """Those of the spec."""
 
-    notebook_options = IN_PYTHON
-
-    def document(self, *, in_python: bool = False) -> Iterator[Block]:
+    def document(self) -> Iterator[Block]:
         """Yield the life cycles as a diagram, and the exported text."""
         if self.dot:
             yield Figure(f"The life cycles of {self.name}", lambda: diagram(self.dot))
         yield from self.notes
-        yield Details("Source", lambda: [Code(self.text)]) if self.dot and in_python else Code(self.text)
+        source = Code(self.text)
+        yield Only(Medium.NOTEBOOK, [Details("Source", lambda: [source]) if self.dot else source])
+        yield Only(~Medium.NOTEBOOK, [source])
 
     def __str__(self) -> str:
         if self.configuration is None:

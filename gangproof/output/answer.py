@@ -7,7 +7,6 @@ import enum
 import re
 from collections.abc import Callable, Iterable, Mapping, Sized
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from gangproof.output.document import Block, Headline, Lines, Medium, edited
@@ -16,8 +15,6 @@ from gangproof.output.notices import alarm_of, slips_of, unsaid
 from gangproof.output.owners import owner_names
 from gangproof.output.text import to_text
 
-IN_PYTHON: Final = MappingProxyType({"in_python": True})
-"""The usual `Answer.notebook_options`."""
 _TIME: Final = re.compile(r"\s\([^()]*\d\.\d+\ss\b[^()]*\)")
 
 
@@ -38,7 +35,7 @@ class Answer:
     __slots__ = ()
     json_format: ClassVar[Json | None] = None
     notebook_options: ClassVar[Mapping[str, object]] = {}
-    """The options of `document` in a notebook, where advice names arguments instead of a command's options."""
+    """The options of `document` in a notebook or on a page. For advice, there is `Hint`."""
 
     def __init_subclass__(cls) -> None:
         if "__repr__" not in vars(cls):  # a dataclass keeps a __repr__ that its class has already

@@ -29,7 +29,7 @@ from gangproof.designs.prove.proof_text import (
     one_size_text,
     unbounded_text,
 )
-from gangproof.output.document import Block, Code, Details, Headline, Lines, Section
+from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Medium, Only, Section
 from model.results.covered import in_sets
 from model.results.main_properties import MAX_LISTED, provable
 from model.results.proof import Search
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from gangproof.designs.prove.api import Proved
 
 
-def proof_blocks(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[Block]:
+def proof_blocks(result: Proved, *, verbose: bool) -> Iterator[Block]:
     """Yield the verdict, a violation, the main properties, what is not covered, and a failed induction step.
 
     ``verbose`` adds how each property was proved, the lemmas, and how much was compared and searched.
@@ -57,10 +57,10 @@ def proof_blocks(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[
     if violated is not None:
         yield from run_blocks(violated, verbose=verbose)
         yield command_block(result)
-    yield from _properties(result, verbose=verbose, in_python=in_python)
+    yield from _properties(result, verbose=verbose)
     if family is not None:
         yield from slice_blocks(family, result.refinement)
-    yield from _failure(result, in_python=in_python)
+    yield from _failure(result)
     if verbose or result.outcome is Outcome.UNKNOWN:
         yield searches_block(result)
     if verbose:
@@ -72,7 +72,7 @@ def proof_blocks(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[
     yield changes_in_force(result.changes)
 
 
-def _properties(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[Block]:
+def _properties(result: Proved, *, verbose: bool) -> Iterator[Block]:
     violated = result.leading_violation
     violations = also_violated(result.properties, violated, "--only NAME")
     closing: list[Block] = []
@@ -86,15 +86,15 @@ def _properties(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[B
         else:
             yield Lines(list(reasons(result)))
             closing.append(others_hold_text(result.properties, result.main_verdicts))
-    closing += remarks(result, in_python=in_python, verbose=verbose)
-    if result.for_any_values and result.outcome is Outcome.HOLDS and not in_python:
-        closing.append(Section("For every size and value:", [Code(result.for_any_values)]))
+    closing += remarks(result, verbose=verbose)
+    if result.for_any_values and result.outcome is Outcome.HOLDS:
+        closing.append(Only(Medium.TERMINAL, [Section("For every size and value:", [Code(result.for_any_values)])]))
     yield Lines(closing)
 
 
-def _failure(result: Proved, *, in_python: bool) -> Iterator[Block]:
+def _failure(result: Proved) -> Iterator[Block]:
     """Yield where the proof fails. For a proof at fixed sizes, add what the draws have found, and how to go on."""
-    yield from blocked_blocks(result, in_python=in_python)
+    yield from blocked_blocks(result)
     beyond = result.beyond
     if beyond is None or result.outcome is Outcome.VIOLATED:
         return
@@ -138,27 +138,28 @@ def reasons(result: Proved) -> Iterator[str]:
         yield f"{named(alike, 'properties')} ({outcome.value}): {how}"
 
 
-def remarks(result: Proved, *, in_python: bool = False, verbose: bool = False) -> Iterator[str]:
+def remarks(result: Proved, *, verbose: bool = False) -> Iterator[Block]:
     """Yield what the proof does not cover, and what to run for that."""
     if result.never_fired:
         yield "`check` shows which guard blocks an action. If it need not fire, say so with m.excuse."
     if result.left_out:
-        yield f"Left out (use `{'check' if in_python else 'gangproof check'}`): {_left_out_text(result)}."
+        left_out = _left_out_text(result)
+        yield Only(Medium.TERMINAL, [f"Left out (use `gangproof check`): {left_out}."])
+        yield Only(~Medium.TERMINAL, [f"Left out (use `check`): {left_out}."])
         if result.family and not result.beyond and set(provable(result.family.machine)) & set(result.left_out):
-            option = "the option only" if in_python else "--only"
-            yield f"To prove one of those, name it with {option}" + (
-                ", or in m.main." if result.family.machine.main_marks else "."
-            )
+            advice = "To prove one of those, name it with {}"
+            advice += ", or in m.main" if result.family.machine.main_marks else ""
+            yield Hint(command=advice.format("--only"), python=advice.format("the option only"))
     found = result.left_out_violated.items()
     if known := [_where(name, search) for name, search in found if name in result.known_violations]:
         yield f"Not part of this proof, and known to be violated: {named(known, 'properties')}."
     yield from unbounded_text(result)
     if result.family is not None:
-        yield from basis_text(result.family, result, in_python=in_python, verbose=verbose or in_python)
+        yield from basis_text(result.family, result, verbose=verbose)
     elif result.parameters and any(verdict.outcome is Outcome.HOLDS for verdict in result.properties):
         yield instance_text("This covers one set of sizes:", result.parameters) + "."
-        if result.for_any_values and in_python:
-            yield "For every size and value, pass any_values=True."
+        if result.for_any_values:
+            yield Hint(python="For every size and value, pass any_values=True")
 
 
 def _where(name: str, search: Search) -> str:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from gangproof.designs.prove.proof_text import vacuous_text
 from gangproof.designs.slice import left_out_table
-from gangproof.output.document import Block, Code, Lines, Section
+from gangproof.output.document import Block, Code, Hint, Lines, Medium, Only, Section
 from gangproof.output.text import counted
 from model.results.extent import covered_text, own_values_advice
 from model.results.headline import what_happens
@@ -74,24 +74,29 @@ def _fixed_text(found: AnySize, proof: Proof) -> str:
     return " ".join(assignment(name, proof.parameters[name]) for name in fixed)
 
 
-def basis_text(family: SpecFamily, proof: Proof, *, in_python: bool, verbose: bool) -> Iterator[str]:
+def basis_text(family: SpecFamily, proof: Proof, *, verbose: bool) -> Iterator[Block]:
     """Yield the sentences about what stays fixed, and what was proved in place of the spec."""
     # A name such as "every gang ends" may suggest more than the formula says.
     yield from (f"{claimed.verdict.name}: {claimed.statement}" for claimed in proof.claimed if claimed.statement)
     if (found := proof.any_size) is not None:
-        yield from _on_values(found, proof) if family.any_values else _on_fixed(found, proof, in_python)
+        yield from _on_values(found, proof) if family.any_values else _on_fixed(found, proof)
         if subject_of(family.machine).startswith("your") and not family.machine.bundled:
             yield from filter(None, [own_values_advice(found)])
-    yield from _why_fixed(proof, is_brief=bool(family.design) and not verbose and not why_unprovable(family.machine))
+    is_brief = bool(family.design) and not verbose and not why_unprovable(family.machine)
+    yield Only(Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=False)))  # which has no --verbose
+    yield Only(~Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=is_brief)))
     if family.design:
         yield f"This is about {family.design}. {pointer_to_code(family.machine)}".strip()
 
 
-def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[str]:
+def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[Block]:
     """The lines of a bundled design are of little use to its reader."""
     if is_brief and len(proof.why_fixed) > 1:
         names = listed(list(proof.why_fixed))
-        yield f"Fixed, because the design needs their values to build its machine: {names}; --verbose says where."
+        yield Hint(
+            f"Fixed, because the design needs their values to build its machine: {names}",
+            command="--verbose says where",
+        )
         return
     sorts = proof.any_size.sorts if proof.any_size else {}
     if fixed_sorts := [name for name in proof.why_fixed if name in sorts]:
@@ -158,10 +163,12 @@ def _on_values(found: AnySize, proof: Proof) -> Iterator[str]:
             yield f"The proof does not cover a tuple for {value.name}: {value.why_shared}."
 
 
-def _on_fixed(found: AnySize, proof: Proof, in_python: bool) -> Iterator[str]:
+def _on_fixed(found: AnySize, proof: Proof) -> Iterator[Block]:
     if not (fixed := _fixed_text(found, proof)):
         return
     numbers = [name for name, value in proof.parameters.items() if type(value) in (int, list)]
     may_open = set(numbers) - found.open_parameters - proof.why_fixed.keys()
-    option = "any_values=True" if in_python else "--any"
-    yield f"Fixed parameters: {fixed}." + (f" To prove for every value of a number, use {option}." if may_open else "")
+    yield f"Fixed parameters: {fixed}."
+    if may_open:
+        advice = "To prove for every value of a number, use"
+        yield Hint(command=f"{advice} --any", python=f"{advice} any_values=True")

@@ -25,7 +25,7 @@ from gangproof.designs.specs import (
     takes_parameters,
     with_assumption,
 )
-from gangproof.output.answer import IN_PYTHON, Answer, Json
+from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of, names_of, selection_of
 from gangproof.runtime.errors import UsageError
@@ -78,16 +78,15 @@ class Proved(Answer, Proof):
     """The text of the option ``assume``."""
 
     json_format = Json("prove", prove_answer)
-    notebook_options = IN_PYTHON
 
     @property
     def exit_status(self) -> int:
         """That of the outcome."""
         return self.outcome.exit_status
 
-    def document(self, *, verbose: bool = False, in_python: bool = False) -> Iterator[Block]:
+    def document(self, *, verbose: bool = False) -> Iterator[Block]:
         """Yield the answer. ``verbose`` adds how each property was proved."""
-        return proof_blocks(self, verbose=verbose, in_python=in_python)
+        return proof_blocks(self, verbose=verbose)
 
 
 @takes_parameters

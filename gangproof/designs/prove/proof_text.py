@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterator, Sequence
 
-from gangproof.output.document import Block, Lines, Section
+from gangproof.output.document import Block, Hint, Lines, Section
 from gangproof.output.text import counted
 from model.language import PropertyKind
 from model.language.terms.properties import NO_FAULT
@@ -103,7 +103,7 @@ def _first(lines: Sequence[str], most: int) -> Lines:
     return Lines([*lines[:most], *more])
 
 
-def blocked_blocks(proof: Proof, *, in_python: bool = False) -> Iterator[Block]:
+def blocked_blocks(proof: Proof) -> Iterator[Block]:
     """Yield the first counterexample to induction."""
     if any(verdict.name in NO_FAULT and verdict.trace is not None for verdict in proof.properties):
         return  # the faulty step is the likely cause, and a run does reach it
@@ -112,8 +112,8 @@ def blocked_blocks(proof: Proof, *, in_python: bool = False) -> Iterator[Block]:
         yield from _induction_failure(blocked[0])
     if len(blocked) > 1:
         others = ", ".join(c.verdict.name for c in blocked[1:])
-        option = "only=NAME" if in_python else "--only NAME"
-        yield Lines([f"The proof also fails for {others}; {option} shows why."])
+        also = f"The proof also fails for {others}"
+        yield Lines([Hint(also, command="--only NAME shows why", python="only=NAME shows why")])
 
 
 def _advice(blocked: Blocked) -> str:
