@@ -52,7 +52,8 @@ def _headline(result: Scheduled, edition: object) -> Iterator[Block]:
         summary = f"{admitted} on {counted(placement.nodes_used(), 'node')}"
     else:
         summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
-    yield Headline(f"{policy}: {summary} ({result.seconds:.2f} s)")
+    opening = "UNKNOWN. As the input was read, " if result.has_unread_input else ""
+    yield Headline(f"{opening}{policy}: {summary} ({result.seconds:.2f} s)")
     if result.doubts:
         gangs = list(result.doubts)
         cause = result.doubts[gangs[0]]

@@ -26,7 +26,7 @@ from gangproof.placements.schedule.ray_answer import Autoscaled
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems.one_run import run_scheduler
-from reference.cluster import Caveat, Cluster
+from reference.cluster import Caveat, Cluster, Effect
 from reference.framework import PolicyLike
 from reference.framework.registry import without_validation
 from reference.manifests import LoadResult
@@ -58,8 +58,17 @@ class Scheduled(ScheduleResult, AboutCluster):
 
     @property
     def exit_status(self) -> int:
-        """1 if the placement fails validation or a check."""
-        return 1 if self.refusals or self.violations else 0
+        """1 if the placement fails validation or a check, and 3 if it rests on input that was not understood."""
+        if self.refusals or self.violations:
+            return 1
+        return 3 if self.has_unread_input else 0
+
+    @property
+    def has_unread_input(self) -> bool:
+        """Whether a gang is in doubt because of a column or a key that we do not know, which may mean anything."""
+        either_way = Effect.BLOCKS | Effect.ADMITS
+        unread = (caveat for caveat in self.snapshot.caveats if caveat.is_about_input and either_way in caveat.effects)
+        return any(caveat.gang in self.doubts or (self.doubts and not caveat.gang) for caveat in unread)
 
     @property
     def violations(self) -> tuple[str, ...]:

@@ -61,6 +61,7 @@ def test_each_deciding_column_of_jobs_is_read_or_in_doubt(function, mapping):
         result, gang = answer(function, mapping, {column: cell})
         assert gang == plain
         assert any(repr(column) in doubt for doubt in result.doubts.values()), column
+        assert result.exit_status == 3, column
         assert not answer(function, mapping, {column: cell}, ignore=column)[0].doubts
         assert not answer(function, mapping, {column: None})[0].doubts
 
