@@ -85,6 +85,8 @@ class _Search:
             self._seen.add((node, is_in_body))
             value = _value(node, file)
             use = file.source.parents[node]
+            if _is_chance_module(value) and not isinstance(use, ast.Attribute):  # passed on, as in flip(random)
+                value = vars(value)["random"]
             call = use if isinstance(use, ast.Call) and use.func is node else None
             at = Location(file.source.file, node.lineno)
             if is_in_body and _varies(value, call):
@@ -92,7 +94,8 @@ class _Search:
             elif _lacks_seed(value, call, file):
                 yield at, f"{quoted(call or node)} {_WITHOUT_SEED}"
             elif isinstance(node.ctx, ast.Load):
-                yield from self._through_helpers(value, is_in_body=is_in_body)
+                owner = file.value(node.value) if isinstance(node, ast.Attribute) else UNKNOWN
+                yield from self._through_helpers(value, owner, is_in_body=is_in_body)
                 if isinstance(node, ast.Name) and file.owner(node) not in inside:
                     yield from self._through_assignments(node, file)
 
@@ -103,16 +106,21 @@ class _Search:
             for source in _giving_value(name, file):
                 yield from self.through(source, file, is_in_body=False)
 
-    def _through_helpers(self, value: object, *, is_in_body: bool) -> Iterator[tuple[Location, str]]:
+    def _through_helpers(self, value: object, owner: object, *, is_in_body: bool) -> Iterator[tuple[Location, str]]:
+        """``value`` may be a method of ``owner``."""
         for helper in _helpers_in(value):
             if (helper, is_in_body) not in self._seen:
                 self._seen.add((helper, is_in_body))
-                if (found := opened(helper, {})) is not None:
+                if (found := opened(helper, {"self": owner})) is not None:
                     yield from self.through(*found, is_in_body=is_in_body)
 
 
 def _helpers_in(value: object) -> list[FunctionType]:
-    """Return the user's functions that ``value`` is, or holds as a table of them."""
+    """Return the user's functions that ``value`` is, holds as a table, or as a class runs for a new object."""
+    if issubclass(type(value), type):
+        attributes = vars(value)
+        factories = [field.default_factory for field in attributes.get("__dataclass_fields__", {}).values()]
+        value = [attributes.get("__init__"), attributes.get("__post_init__"), *factories]
     if type(value) is dict:
         value = list(value.values())
     items = value if type(value) is list or type(value) is tuple else [value]
@@ -193,6 +201,10 @@ def _generator_of(value: object) -> object | None:
     owner = value.__self__ if type(value) in (MethodType, BuiltinFunctionType) else value  # type: ignore[attr-defined]
     is_generator = issubclass(type(owner), random.Random) or _module_of(type(owner)) == "numpy.random"
     return owner if is_generator else None
+
+
+def _is_chance_module(value: object) -> bool:
+    return type(value) is ModuleType and value.__name__ in _CHANCE_MODULES
 
 
 def _makes_chance(value: object) -> bool:
