@@ -18,6 +18,7 @@ from reference.manifests.core.requests import is_pod_level
 from reference.manifests.core.templates import at, mapping_at, section, text_at
 from reference.manifests.quantity import is_fraction
 from reference.manifests.workloads.base import Workload
+from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
 
 _AMOUNTS: Final = ("requests", "limits")
@@ -128,7 +129,9 @@ def _suffixes(obj: Object) -> Iterator[str]:
         for task in obj.spec.list_of("tasks"):
             yield f"-{text_at(task, 'name')}{_last_index(task.get('replicas'))}"
     elif obj.kind == "MPIJob" and text_at(obj.field, "apiVersion").endswith("/v2beta1"):
-        yield "-worker" + _last_index(at(obj.spec, "mpiReplicaSpecs", "Worker", "replicas"))
+        for role, replicas in section(obj.spec, REPLICA_SPECS[obj.kind]).members():
+            if role == "Worker":
+                yield "-worker" + _last_index(replicas.get("replicas"))
     elif obj.kind == "JobSet":
         for replicated in obj.spec.list_of("replicatedJobs"):
             of_job = f"-{text_at(replicated, 'name')}{_last_index(replicated.get('replicas'))}"

@@ -46,7 +46,8 @@ def mpi_job(version="v2beta1", **more):
     ],
 )
 def test_the_first_fix_removes_the_pods(tmp_path, objects, setting, outlook):
-    template = {"spec": {"containers": [{"name": "c", "resources": {"requests": {"cpu": "3"}}}]}}
+    containers = [{"name": "c", "resources": {"requests": {"cpu": "3"}}}]
+    template = {"spec": {"restartPolicy": "Never", "containers": containers}}
     machine = node(3)
     machine["status"]["allocatable"]["memory"] = "8Gi"
     path = written(tmp_path / "c.json", [machine, objects, obj("batch/v1", "Job", "z", spec={"template": template})])

@@ -13,6 +13,7 @@ import pytest
 import yaml
 
 import gangproof
+from reference.errors import InputError
 from reference.manifests.collect import known_kinds
 from reference.manifests.fields import NOT_MODELLED
 from reference.manifests.schemas.table import table, versions_of
@@ -90,7 +91,7 @@ def with_each_key_renamed(value: Any) -> Iterator[Any]:
 def test_no_renamed_key_leaves_a_confident_answer(tmp_path: Path, manifest: Object) -> None:
     assert not doubts(tmp_path, manifest)
     for spec in with_each_key_renamed(manifest["spec"]):
-        with contextlib.suppress(gangproof.InputError):  # a key that the reader needs is now missing
+        with contextlib.suppress(InputError):  # a key that the reader needs is now missing
             assert doubts(tmp_path, manifest | {"spec": spec}), spec
 
 
