@@ -2,6 +2,9 @@
 
 A placement is valid for the requests and the room in the ``Cluster``. If a reader had to leave something out, the real
 ones may differ, whoever places the gangs. Caveats about the scheduler do not touch a proof about placements.
+
+For example, a Job with a misspelt ``nodeSelector`` is in doubt here, even in the optimum. A Job whose scheduler has a
+plugin that we do not model is not, because the plugin changes neither its request nor the nodes.
 """
 
 from __future__ import annotations
@@ -29,14 +32,22 @@ def input_doubts(
     caveats = [caveat for caveat in cluster.caveats if caveat.is_about_input]
     if is_alone:
         caveats = [caveat for caveat in caveats if caveat.code is not CaveatCode.WAITING_RIVAL]
-    support, holds, gangs = Support(cluster, caveats), cluster.on_hold(), cluster.gangs()
+    support = Support(cluster, caveats)
+    gangs = cluster.gangs().keys()  # a user's policy may invent other names
     rivals = {caveat.gang: caveat.text for caveat in caveats if caveat.code is CaveatCode.WAITING_RIVAL}
-    starting = gangs.keys() & {*placement.admitted, *could_start}  # a user's policy may invent names
-    doubts = {gang: support.against_start(gang, at_once=True) or rivals.get(gang, "") for gang in starting}
-    for gang in placement.pending.keys() & gangs.keys():
+
+    doubts: dict[str, str] = {}
+    for gang in gangs & {*placement.admitted, *could_start}:
+        doubts[gang] = support.against_start(gang, at_once=True) or rivals.get(gang, "")
+    holds = cluster.on_hold()
+    for gang in gangs & placement.pending.keys():
         reason = Reason.of(holds.get(gang) or placement.pending[gang])
         is_unread = not is_alone and gang in holds and reason.code is ReasonCode.UNSUPPORTED
-        doubts[gang] = str(reason) if is_unread else support.against_waiting_now(gang, reason) or doubts.get(gang, "")
+        if is_unread:
+            doubts[gang] = str(reason)
+        else:
+            doubts[gang] = support.against_waiting_now(gang, reason) or doubts.get(gang, "")
+
     found = {gang: doubt for gang, doubt in sorted(doubts.items()) if doubt}
     if found or is_alone:
         return found

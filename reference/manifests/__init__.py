@@ -1,8 +1,12 @@
 """Reads kubectl output, manifests, scheduler configuration, openb tables and native JSON into a ``Cluster``.
 
-``load`` is the entry point. ``sources`` and ``collect`` index the objects, ``core`` reads nodes and pods, and
-``workloads`` adds the pods that controllers will create. ``systems`` then chooses one scheduler's package, which builds
-the cluster through ``assembly``.
+``load(["cluster.json", "new-job.yaml"])`` is the entry point, and takes these steps:
+
+1. ``sources`` and ``collect`` index the objects of all files.
+2. ``core`` reads nodes and pods, and ``workloads`` adds the pods that controllers will create.
+3. ``systems`` chooses one scheduler's package, which builds gangs and queues through ``assembly``.
+4. What may make the real cluster differ becomes a caveat: a mistake that ``schemas`` finds, a refusal in
+   ``validation``, or a field in ``fields`` that is not modelled.
 """
 
 from reference.errors import InputError, InputWarning

@@ -1,4 +1,9 @@
-"""The interface between the loader and one scheduler's queues, and the grouping of pods that all of them share."""
+"""The interface between the loader and one scheduler's queues, and the grouping of pods that all of them share.
+
+Several schedulers may share a cluster, and an answer is about one. Each has a ``QueueSystem``, which says what pods
+ask for it and reads its queues. Volcano's, for example, claims the pods with ``schedulerName: volcano``, and sorts
+them into its PodGroups with ``Groups``.
+"""
 
 from __future__ import annotations
 
@@ -50,18 +55,21 @@ class Groups:
     """PodGroups or Kueue Workloads, found by name or through the owner that they share with a pod."""
 
     def __init__(self, objects: Iterable[Object]) -> None:
-        self.objects = {each.full_name: each for each in objects}
+        self.objects = {group.full_name: group for group in objects}
         self._by_owner: dict[tuple[str, str, str], list[str]] = {}
-        for name, each in self.objects.items():
-            for owner in each.owners():
-                self._by_owner.setdefault((each.namespace, *owner), []).append(name)
+        for name, group in self.objects.items():
+            for owner in group.owners():
+                self._by_owner.setdefault((group.namespace, *owner), []).append(name)
 
     def owning(self, pod: Pod) -> list[str]:
         """Return the groups that belong to the pod itself, or else to its nearest owner that has any."""
-        if self._by_owner:
-            for owner in pod.owners if pod.is_template else (("Pod", pod.name), *pod.owners):
-                if found := self._by_owner.get((pod.namespace, *owner)):
-                    return found
+        if not self._by_owner:
+            return []
+        nearest_first = pod.owners if pod.is_template else (("Pod", pod.name), *pod.owners)
+        for owner in nearest_first:
+            groups = self._by_owner.get((pod.namespace, *owner))
+            if groups:
+                return groups
         return []
 
     def sort(
@@ -78,11 +86,15 @@ class Groups:
             name = named(pod)
             key = f"{pod.namespace}/{name}" if name else None
             if key not in self.objects:
-                if (adopts_pods or not pod.is_live) and len(owning := self.owning(pod)) == 1:
+                owning = self.owning(pod) if adopts_pods or not pod.is_live else []
+                if len(owning) == 1:
                     key = owning[0]
                 elif pod.workload is not None and pod.workload.gang is not None:
                     key = None  # the workload says what its controller creates
-            (rest if key is None else members.setdefault(key, [])).append(pod)
+            if key is None:
+                rest.append(pod)
+            else:
+                members.setdefault(key, []).append(pod)
         return {name: without_created(own) for name, own in members.items()}, rest
 
 

@@ -1,4 +1,8 @@
-"""Reads nodeSelector, tolerations and node affinity, with the validation rules of core/v1."""
+"""Reads the rules that decide which nodes a pod may use: nodeSelector, tolerations and node affinity.
+
+All become one ``Constraints`` value about labels and taints. For example, ``matchFields`` on ``metadata.name`` becomes
+a requirement on the label ``NODE_NAME``. A rule that core/v1 refuses, such as ``In`` without values, is an error.
+"""
 
 from __future__ import annotations
 
@@ -13,22 +17,25 @@ from reference.parsing.document import Field
 
 NODE_NAME: Final = "gangproof.dev/node-name"
 """The label that stands for ``matchFields: metadata.name``. Nodes get it if some pod selects them by name."""
-_EFFECTS: Final = {each.value: each for each in TaintEffect}
-_OPERATORS: Final = {each.value: each for each in Operator}
+_EFFECTS: Final = {effect.value: effect for effect in TaintEffect}
+_OPERATORS: Final = {operator.value: operator for operator in Operator}
+_MOST_DIGITS: Final = 18
+"""Kubernetes compares 64-bit integers, and every number of this length is one."""
 
 
 def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | None = None) -> Constraints:
     """Read the constraints of a pod spec or a task group. ``get`` replaces the members of ``owner``."""
-    selector, tolerations, affinity = map(
-        (owner if get is None else get).get, ("nodeSelector", "tolerations", "affinity")
-    )
+    members = owner if get is None else get
+    selector = members.get("nodeSelector")
+    tolerations = members.get("tolerations")
+    affinity = members.get("affinity")
     nodes = affinity.get("nodeAffinity") if affinity else None
     preferred = nodes.list_of("preferredDuringSchedulingIgnoredDuringExecution") if nodes else ()
     found = Constraints(
         node_selector=tuple(sorted(selector.string_map().items())) if selector else (),
-        tolerations=tuple(read_toleration(t) for t in tolerations.elements()) if tolerations else (),
+        tolerations=tuple(map(read_toleration, tolerations.elements())) if tolerations else (),
         affinity_terms=_required_terms(nodes) if nodes else (),
-        preferred_terms=tuple((read_weight(each), each.optional("preference", _term, ())) for each in preferred),
+        preferred_terms=tuple((read_weight(term), term.optional("preference", _term, ())) for term in preferred),
     )
     return interned(found)
 
@@ -53,7 +60,10 @@ def read_effect(field: Field) -> TaintEffect:
 
 def read_toleration(field: Field) -> Toleration:
     """Read one element of ``tolerations``."""
-    key, value, effect, operator = (field.get(k) for k in ("key", "value", "effect", "operator"))
+    key = field.get("key")
+    value = field.get("value")
+    effect = field.get("effect")
+    operator = field.get("operator")
     kind = operator.string() if operator else ""
     if operator and kind not in ("", "Equal", "Exists"):
         raise operator.error("Equal or Exists")
@@ -90,7 +100,7 @@ def read_node_selector(required: Field) -> tuple[tuple[Requirement, ...], ...]:
 
 
 def _term(term: Field) -> tuple[Requirement, ...]:
-    by_name = (replace(read_requirement(each), key=NODE_NAME) for each in term.list_of("matchFields"))
+    by_name = (replace(read_requirement(rule), key=NODE_NAME) for rule in term.list_of("matchFields"))
     return (*map(read_requirement, term.list_of("matchExpressions")), *by_name)
 
 
@@ -101,7 +111,7 @@ def read_requirement(field: Field) -> Requirement:
     kind = _OPERATORS.get(operator.string())
     if kind is None:
         raise operator.error("In, NotIn, Exists, DoesNotExist, Gt or Lt")
-    values = tuple(v.string() for v in field.list_of("values"))
+    values = tuple(value.string() for value in field.list_of("values"))
     listed = field.get("values") or field
     match kind:
         case Operator.IN | Operator.NOT_IN if not values:
@@ -115,4 +125,4 @@ def read_requirement(field: Field) -> Requirement:
 
 def _is_integer(text: str) -> bool:
     digits = text.removeprefix("-")
-    return digits.isascii() and digits.isdigit() and len(digits) < 19
+    return digits.isascii() and digits.isdigit() and len(digits) <= _MOST_DIGITS

@@ -1,4 +1,8 @@
-"""Recognises the container images of schedulers, whose tags tell which release runs."""
+"""Recognises the container images of schedulers, whose tags tell which release runs.
+
+No object states a scheduler's release, but its pod has an image such as ``docker.io/volcanosh/vc-scheduler:v1.13.0``.
+The end of the repository's name gives the system, here Volcano, and the tag gives the release.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +19,8 @@ _IMAGES: Final = {
     "kubernetes": r"(?P<repository>kube-scheduler(?:-amd64|-arm64)?):",
 }
 """By system. A mirror changes the registry and the path, but keeps the end of the name."""
+_TAG: Final = r"(?P<tag>\w[\w.-]{0,127})(?:@\w+:\w+)?$"
+"""A tag has at most 128 characters, and a digest may follow it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,8 +35,12 @@ class SchedulerImage:
 
 def scheduler_image(image: object) -> SchedulerImage | None:
     """Return the scheduler that an image contains, or None for any other image."""
-    if isinstance(image, str) and ("scheduler" in image or "kueue" in image):
-        for system, pattern in _IMAGES.items():
-            if found := re.search(rf"(?:^|/){pattern}(?P<tag>\w[\w.-]{{0,127}})(?:@\w+:\w+)?$", image):
-                return SchedulerImage(system, found["repository"], found.groupdict().get("prefix", ""), found["tag"])
+    # Every container of a cluster comes here, so most are dismissed before any pattern is tried.
+    if not isinstance(image, str) or not ("scheduler" in image or "kueue" in image):
+        return None
+    for system, pattern in _IMAGES.items():
+        found = re.search(f"(?:^|/){pattern}{_TAG}", image)
+        if found:
+            prefix = found.groupdict().get("prefix", "")
+            return SchedulerImage(system=system, repository=found["repository"], prefix=prefix, tag=found["tag"])
     return None

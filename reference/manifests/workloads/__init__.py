@@ -1,4 +1,9 @@
-"""One adapter per workload kind. To add a kind, write a module and register it in ``ADAPTERS``."""
+"""The pods that controllers will create.
+
+A manifest describes pods that do not exist yet, and each kind does so in its own way. An adapter turns one object into
+``Workload``s of pod sets, which every queue system can read. For a RayJob, those are the head, each worker group and
+the submitter. To add a kind, write a module and register it in ``ADAPTERS``.
+"""
 
 import functools
 

@@ -1,4 +1,8 @@
-"""Deployment, ReplicaSet and StatefulSet."""
+"""Deployment, ReplicaSet and StatefulSet: ``replicas`` copies of one pod template.
+
+A Deployment with ``replicas: 3`` is one workload with one set of three pods, each of which is useful alone. The pods
+of a StatefulSet belong together, have a claim each, and by default are created one after the other.
+"""
 
 from __future__ import annotations
 
@@ -12,18 +16,21 @@ from reference.manifests.core.templates import pod_template, text_at
 from reference.manifests.workloads.base import PodSet, Workload
 
 _REVISION_LABELS: Final = {"Deployment": "pod-template-hash", "StatefulSet": "controller-revision-hash"}
+"""The label that tells the revisions of a workload apart, for ``matchLabelKeys``. Its name stands in for the hash."""
 
 
 def replicated(obj: Object, index: Index) -> Iterator[Workload]:
     """Read ``replicas`` pods of one template."""
     spec = obj.field.need("spec", "a spec with a pod template")
-    selector = spec.get("selector")
-    labels = texts(selector, "matchLabels").raw
+    is_stateful = obj.kind == "StatefulSet"
+    selector = texts(spec.get("selector"), "matchLabels").raw
+    in_order = is_stateful and text_at(spec, "podManagementPolicy") != "Parallel"
+    count = whole_number(spec.get("replicas"), 1)
     revision = {_REVISION_LABELS[obj.kind]: obj.name} if obj.kind in _REVISION_LABELS else {}
-    in_order = obj.kind == "StatefulSet" and text_at(spec, "podManagementPolicy") != "Parallel"
-    count, template = whole_number(spec.get("replicas"), 1), pod_template(spec, revision)
-    if obj.kind == "StatefulSet" and (claims := spec.list_of("volumeClaimTemplates")):
+    template = pod_template(spec, revision)
+    claims = spec.list_of("volumeClaimTemplates") if is_stateful else []
+    if claims:
         first = first_ordinal(spec)
         template = with_claim_templates(template, claims, obj.name, range(first, first + count))
-    pods = PodSet("main", count, template, in_order=in_order, owner_metadata=obj.metadata)
-    yield Workload(obj, obj.name, (pods,), selector=labels, independent=obj.kind != "StatefulSet")
+    pods = PodSet(name="main", count=count, template=template, in_order=in_order, owner_metadata=obj.metadata)
+    yield Workload(source=obj, name=obj.name, pod_sets=(pods,), selector=selector, independent=not is_stateful)
