@@ -33,8 +33,8 @@ class VolcanoRules(Rules):
         super().__init__(inventory)
         self._settings = inventory.cluster.settings.volcano
         session = self._session = Snapshot(replace(inventory.only(), foreign=()), Options()).scheduler.open_session()
-        self._actions, plugins = session.configuration.actions, session.plugins.values()
-        self.is_atomic = any(isinstance(each, Gang) for each in session.at(Point.JOB_READY))
+        self._actions, plugins = session.configuration.actions, session.plugins.by_class_name.values()
+        self.is_atomic = any(isinstance(each, Gang) for each in session.plugins.at(Point.JOB_READY))
         self._capacity = next((each for each in plugins if isinstance(each, Capacity)), None)
         self._has_proportion = any(isinstance(each, Proportion) for each in plugins)
         self._has_overcommit = any(isinstance(each, Overcommit) for each in plugins)
@@ -57,7 +57,7 @@ class VolcanoRules(Rules):
     # Quotas and shares
 
     def enforces(self, queue: str, resource: str) -> bool:
-        checking, queues = self._session.at(Point.ALLOCATABLE), self.inventory.cluster.queues
+        checking, queues = self._session.plugins.at(Point.ALLOCATABLE), self.inventory.cluster.queues
         path = queues.path(queue) if queues.find(queue) else (queues.root,)
         if resource == PODS:  # backfill checks no quota
             return False
@@ -264,7 +264,9 @@ class VolcanoRules(Rules):
     def _gates_enqueue(self) -> bool:
         """Whether a job above its queue's capability is never enqueued. The first tier that votes decides."""
         voters = next(iter(self._voters(Point.JOB_ENQUEUED)), [])
-        limiting = [each for each in self._session.plugins.values() if isinstance(each, Proportion | Capacity)]
+        limiting = [
+            each for each in self._session.plugins.by_class_name.values() if isinstance(each, Proportion | Capacity)
+        ]
         return all(each in voters for each in limiting) and not any(
             PODS in q.maximum for q in self.inventory.cluster.queues
         )
@@ -272,8 +274,7 @@ class VolcanoRules(Rules):
     # Evictions
 
     def _voters(self, point: Point) -> list[list[Plugin]]:
-        voters = self._session.at(point)
-        return [own for tier in self._session.tiers if (own := [plugin for plugin, _ in tier if plugin in voters])]
+        return self._session.plugins.by_tier(point)
 
     @cached_property
     def _tiers(self) -> dict[str, list[list[Plugin]]]:
@@ -311,7 +312,7 @@ class VolcanoRules(Rules):
         own = [app for name, app in left.items() if self._queue(name) in queues]
         if len(queues) != 1 or (self._tiers["reclaim"] and len(own) < len(left)):
             return False
-        deciding = [list(self._session.at(Point.JOB_ORDER))[:1]]
+        deciding = [list(self._session.plugins.at(Point.JOB_ORDER))[:1]]
         deciding += [tier[-1:] if tier[2:] else tier for tier in self._tiers["preempt"]]
         return (
             self.is_atomic

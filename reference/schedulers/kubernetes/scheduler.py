@@ -1,10 +1,21 @@
-"""kube-scheduler as a state machine with one method per event, on a virtual clock of whole seconds.
+"""kube-scheduler with gang scheduling, as a state machine with one method per event.
 
-A cycle decides for a whole root and assumes its pods. Each binding then succeeds or fails in a separate event.
-``cycle`` is ``pop`` followed by ``decide``, and does not see events between the two (K4).
+The real scheduler reacts to events from several threads. Here the caller delivers them one at a time, on a virtual
+clock of whole seconds, so that tests can try any order. Each method returns a ``Record`` of what happened. An
+impossible event is refused and changes nothing. Upstream, the API server would reject it, or kube-scheduler would log
+an error and continue.
 
-An impossible event is refused and changes nothing. Upstream, the API server would reject it, or kube-scheduler would
-log an error and continue.
+The queue holds *roots*. A root is the top of a tree of groups, or a pod without a group. One *cycle* pops a root and
+decides for all its pending pods together. If enough of them fit, they are *assumed*: their room is taken, but each
+binding still succeeds or fails in a later event. If not, the cycle may evict victims, and *nominate* nodes for the pods
+to take later. For a PodGroup with a ``minCount`` of 2, on a node with room:
+
+    create_pod_group, create_pod    the root is gated, as it has too few pods
+    create_pod                      it enters activeQ, the queue of roots to try
+    cycle                           both pods are assumed
+    bind_succeeded, bind_failed     one pod is bound; the other is pending again, and its root backs off
+
+Labels such as (K4) are the numbered rules in specs/kubernetes/reference.md.
 """
 
 from __future__ import annotations
@@ -28,34 +39,40 @@ from reference.schedulers.kubernetes.victims import Candidates
 
 @dataclass(slots=True)
 class Cycle:
-    """A running cycle, with the pods as they were popped. ``event_seen`` records a later event that may help it."""
+    """A cycle between ``pop`` and ``decide``."""
 
     entry: Queued
     tree: Group
+    """The root's groups and pending pods, as they were when it was popped."""
     event_seen: bool = False
+    """Whether an event since then may help the root. If the cycle fails, the root then tries again soon."""
 
 
 class Scheduler:
-    """kube-scheduler with the PodGroup scheduling cycle.
-
-    ``conditions`` has PodGroupInitiallyScheduled by PodGroup. CompositePodGroups get no condition in 1.37 (K22).
-    """
+    """kube-scheduler with the PodGroup scheduling cycle."""
 
     def __init__(self, options: Options | None = None) -> None:
         self.options = options or Options()
         self.registry = Registry()
+        """The pods and groups, as the API server has them."""
         self.cache = Cache()
+        """The nodes with their assumed and bound pods, as of now."""
         self.queue = SchedulingQueue(self.options)
         self.snapshot = Snapshot(self.options.seed)
+        """The cache as of the last ``pop``. A cycle sees only this (K4)."""
         self.index = Index(self.snapshot, self.options)
+        """Finds a pod's best node in the snapshot without trying every node."""
         self.conditions: dict[str, Condition] = {}
+        """PodGroupInitiallyScheduled, by PodGroup. CompositePodGroups get no condition in 1.37 (K22)."""
         self.running: Cycle | None = None
         self.parked: dict[str, Assignment] = {}
-        """Nominations that a run over a snapshot keeps itself, also for pods that are not queued at the moment."""
+        """Further nominations, by pod. batch.py keeps them here for pods that it has not queued at the moment."""
         self.ties: NodeChoices | None = None
         """If set, these choose among the best nodes and domains."""
         self._binding: set[str] = set()
+        """The assumed pods."""
         self._candidates: Candidates | None = None
+        """A cache of the possible victims of the last root that tried to preempt."""
 
     # ---- nodes
 
@@ -98,8 +115,8 @@ class Scheduler:
         if registry.would_contain_itself(group):
             return _refused(EventName.CREATE_POD_GROUP, group.name, "the group would be its own ancestor")
         registry.add_group(group)
-        self._regroup(group.name)
-        return Record(EventName.CREATE_POD_GROUP, group.name, activated=self._admit_above(group.name))
+        self._forget_candidates_of(group.name)
+        return Record(EventName.CREATE_POD_GROUP, group.name, activated=self._ungate_above(group.name))
 
     def update_pod_group(self, group: PodGroup) -> Record:
         """Change ``minCount``, the only mutable field."""
@@ -111,24 +128,24 @@ class Scheduler:
         if (group.parent, group.priority, group.topology_key) != (old.parent, old.priority, old.topology_key):
             return _refused(EventName.UPDATE_POD_GROUP, group.name, "only minCount may change")
         self.registry.groups[group.name] = group
-        self._regroup(group.name)
+        self._forget_candidates_of(group.name)
         root = self.registry.root_of(group.name)
         if root is not None and group.least < old.least:
-            self._note(root)
-        return Record(EventName.UPDATE_POD_GROUP, group.name, activated=self._admit_above(group.name))
+            self._wake(root)
+        return Record(EventName.UPDATE_POD_GROUP, group.name, activated=self._ungate_above(group.name))
 
     def delete_pod_group(self, name: str) -> Record:
         """Delete a group. Scheduled pods keep their nodes, and pending pods wait for a new group object."""
         registry = self.registry
         if not registry.is_group(name):
             return _refused(EventName.DELETE_POD_GROUP, name, "there is no such group")
-        self._regroup(name)
+        self._forget_candidates_of(name)
         group = registry.remove_group(name)
         self.conditions.pop(name, None)
         self.queue.drop(name)
         for root in sorted(self.queue.entries):
             self._drop_if_done(root)
-        return Record(EventName.DELETE_POD_GROUP, name, activated=self._admit_above(group.parent))
+        return Record(EventName.DELETE_POD_GROUP, name, activated=self._ungate_above(group.parent))
 
     def create_pod(self, pod: Pod, node: str = "") -> Record:
         """Add a pod. With a ``node`` it is already bound (K2, K6)."""
@@ -136,7 +153,7 @@ class Scheduler:
             return _refused(EventName.CREATE_POD, pod.name, "the pod already exists")
         if not pod.pod_group and self.registry.is_group(pod.name):
             return _refused(EventName.CREATE_POD, pod.name, "a group has the same name")
-        tracked = TrackedPod(pod, (self.queue.now, self.queue.number()))
+        tracked = TrackedPod(pod, first_seen=(self.queue.now, self.queue.number()))
         self.registry.add_pod(tracked)
         if node:
             tracked.phase, tracked.node, tracked.started = Phase.BOUND, node, self.queue.now
@@ -145,12 +162,13 @@ class Scheduler:
         root = self.registry.key_of(pod)
         if root is None:
             return Record(EventName.CREATE_POD, pod.name)
-        self._note(root)
-        return Record(EventName.CREATE_POD, pod.name, activated=self._admit(root))
+        self._wake(root)
+        return Record(EventName.CREATE_POD, pod.name, activated=self._ungate(root))
 
     def restore_pod(self, pod: Pod, node: str, started: int) -> None:
         """Add a bound pod before any pending one, as from a snapshot. The cache may have it from an earlier run."""
-        self.registry.add_pod(TrackedPod(pod, (self.queue.now, self.queue.number()), Phase.BOUND, node, started))
+        first_seen = (self.queue.now, self.queue.number())
+        self.registry.add_pod(TrackedPod(pod, first_seen, phase=Phase.BOUND, node=node, started=started))
         if pod.name in self.cache.pods:
             if self.cache.pods[pod.name] is pod and self.cache.node_of[pod.name] == node:
                 return
@@ -163,12 +181,12 @@ class Scheduler:
             return _refused(EventName.DELETE_POD, name, "there is no such pod")
         root = self.registry.key_of(self.registry.pods[name].pod)
         self._binding.discard(name)
-        held = name in self.registry.nominated
+        frees_room = name in self.registry.nominated
         tracked = self.registry.remove_pod(name)
         if tracked.phase is not Phase.PENDING:
             self.cache.remove(name)
-            held = True
-        if held:
+            frees_room = True
+        if frees_room:
             self._wake_all()
         if root is not None:
             self._drop_if_done(root)
@@ -177,7 +195,7 @@ class Scheduler:
     # ---- the scheduling cycle
 
     def cycle(self) -> Record | None:
-        """Run one whole cycle for the head of activeQ. Return None if activeQ is empty."""
+        """Run ``pop`` and then ``decide``, or only finish a running cycle. Return None if activeQ is empty."""
         if self.running is None:
             popped = self.pop()
             if popped is None or popped.outcome is not Outcome.POPPED:
@@ -187,7 +205,7 @@ class Scheduler:
     def pop(self) -> Record | None:
         """Pop and validate the first root, and take the snapshot (K3, K4, K13, K15). Return None if there is none.
 
-        The cycle ends here if the pods disagree, or if the hierarchy has changed since it was queued.
+        The cycle ends here if the root is invalid, or if its groups have changed since it was queued.
         """
         if self.running is not None:
             return _refused(EventName.POP, self.running.entry.name, "a cycle is in progress")
@@ -195,17 +213,17 @@ class Scheduler:
         if entry is None:
             return None
         root, registry = entry.name, self.registry
-        shape = registry.shape(root)
+        shape = registry.shape(root)  # which groups are below it
         if shape != entry.shape:
             self.queue.activate(entry, shape)
             return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="groups were added or removed")
-        entry.members = sum(1 for _ in registry.pending(root)) if registry.is_group(root) else 0
-        wrong = registry.why_invalid(root, self.options.edition)
-        if wrong is not None:
+        entry.members = len(list(registry.pending(root))) if registry.is_group(root) else 0
+        problem = registry.why_invalid(root, self.options.edition)
+        if problem is not None:
             for leaf in registry.leaves_of(root):
                 self._set_condition(leaf, Reason.SCHEDULER_ERROR)
             self.queue.back_off(entry)
-            return Record(EventName.CYCLE, root, Outcome.SCHEDULER_ERROR, reason=wrong)
+            return Record(EventName.CYCLE, root, Outcome.SCHEDULER_ERROR, reason=problem)
         self.snapshot.update(self.cache, bool(registry.terminating))
         self.running = Cycle(entry, registry.tree(root))
         return Record(EventName.POP, root, Outcome.POPPED)
@@ -221,10 +239,11 @@ class Scheduler:
         self.snapshot.nominate(self._nominations(root))
         algorithm = Algorithm(self.snapshot, self.index, self.options, ties=self.ties)
         result = algorithm.run(cycle.tree)
-        record = self._decided(cycle, result)
+        record = self._apply_result(cycle, result)
         return replace(record, tried=tuple(algorithm.tried)) if algorithm.tried else record
 
-    def _decided(self, cycle: Cycle, result: Result) -> Record:
+    def _apply_result(self, cycle: Cycle, result: Result) -> Record:
+        """End a cycle: with an error, with assumed pods, with a preemption, or with the root unschedulable."""
         root = cycle.entry.name
         if result.code is Code.ERROR:
             self._set_conditions(cycle.tree, Reason.SCHEDULER_ERROR)
@@ -255,28 +274,31 @@ class Scheduler:
         )
 
     def _post_filter(self, tree: Group) -> Preemption:
+        """PodGroupPostFilter: look for victims whose eviction lets the root fit. It changes no pod."""
         registry = self.registry
         if not registry.is_group(tree.name) and tree.name not in registry.pods:
             return Preemption(failure="the pod was deleted")
         if refusal := why_not_eligible(registry, self.snapshot, tree.name, self.options):
             return Preemption(failure=refusal)
-        known, priority = self._candidates, registry.priority(tree.name)
-        if known is None or (known.priority, known.shape) != (priority, self.snapshot.shape):
-            known = self._candidates = Candidates(registry, self.snapshot, priority, self.options)
-        changed = self.snapshot.by_name if self.cache.nodes_changed else self.cache.changed_nodes
-        busy = {*changed, *(registry.pods[name].node for name in self._binding | registry.terminating)}
-        return post_filter(known, tree, busy, self.options, self.ties)
+        priority, candidates = registry.priority(tree.name), self._candidates
+        if candidates is None or candidates.priority != priority or candidates.shape != self.snapshot.shape:
+            candidates = Candidates(registry, self.snapshot, priority, self.options)
+            self._candidates = candidates
+        # The busy nodes have changed since the snapshot, or have a pod that is still coming or going.
+        busy_nodes = set(self.snapshot.by_name if self.cache.nodes_changed else self.cache.changed_nodes)
+        busy_nodes.update(registry.pods[name].node for name in self._binding | registry.terminating)
+        return post_filter(candidates, tree, busy_nodes, self.options, self.ties)
 
-    def _regroup(self, group: str) -> None:
-        """Drop the cached preemption units if the changed group has bound pods."""
+    def _forget_candidates_of(self, group: str) -> None:
+        """Drop the cached victims if a group that has changed has scheduled pods."""
         if any(self.snapshot.scheduled_of(leaf) for leaf in self.registry.leaves_of(group)):
             self._candidates = None
 
     def _succeed(self, cycle: Cycle, result: Result) -> Record:
         """Assume all placed pods, and requeue the others.
 
-        In the documentation they return to activeQ with their old timestamp. In the one version of the code that was
-        read, they back off.
+        ``Edition.DESIGN`` follows upstream's documentation, in which the others return to activeQ with their old
+        timestamp. In upstream's code they back off.
         """
         root = cycle.entry.name
         assumed: list[Assignment] = []
@@ -305,7 +327,7 @@ class Scheduler:
             EventName.CYCLE,
             root,
             Outcome.SCHEDULED,
-            tuple(assumed),
+            assumed=tuple(assumed),
             steps=result.steps,
             reason=reason,
             lost=tuple(lost),
@@ -365,30 +387,30 @@ class Scheduler:
     # ---- time
 
     def advance(self, seconds: int) -> Record:
-        """Advance the clock and flush the queue."""
+        """Advance the clock, and move the roots that have waited long enough to activeQ."""
         if seconds < 0:
             return _refused(EventName.ADVANCE, "", "the clock does not go back")
         self.queue.now += seconds
         return Record(EventName.ADVANCE, "", activated=tuple(self.queue.flush()))
 
     def backoff_expires(self, root: str) -> Record:
-        """Flush one root whose backoff has ended."""
+        """Move one root whose backoff has ended to activeQ."""
         if not self.queue.flush_one(root):
             return _refused(EventName.ADVANCE, root, "its backoff is not over")
         return Record(EventName.ADVANCE, root, activated=(root,))
 
-    # ---- helpers
+    # ---- moving roots in the queue
 
-    def _admit_above(self, name: str) -> tuple[str, ...]:
-        """Run PreEnqueue for the root above a group."""
+    def _ungate_above(self, name: str) -> tuple[str, ...]:
+        """Call ``_ungate`` for the root above a group."""
         leaves = self.registry.leaves_of(name) if name in self.registry.composites else [name]
         roots = {root for leaf in leaves if (root := self.registry.root_of(leaf)) is not None}
-        return tuple(admitted for root in sorted(roots) for admitted in self._admit(root))
+        return tuple(activated for root in sorted(roots) for activated in self._ungate(root))
 
-    def _admit(self, root: str) -> tuple[str, ...]:
-        """Run PreEnqueue on a gated root, and return it if it enters activeQ.
+    def _ungate(self, root: str) -> tuple[str, ...]:
+        """PreEnqueue: move a gated root to activeQ if it has enough pods. Return it if it moves, and otherwise ().
 
-        A queued root is not checked again. PlacementFeasible detects pods that were deleted since.
+        A queued root is not checked again. If it has lost pods since, its cycle fails.
         """
         if self.queue.place(root) is not Place.GATED or not self.registry.is_ready(root, self.options.edition):
             return ()
@@ -403,8 +425,8 @@ class Scheduler:
         if self.queue.place(root) is not Place.POPPED and not self.registry.has_pending(root):
             self.queue.drop(root)
 
-    def _note(self, root: str) -> None:
-        """Record an event that may help ``root``."""
+    def _wake(self, root: str) -> None:
+        """Let ``root`` try again after an event that may help it, even if its cycle is running."""
         if self.running is not None and self.running.entry.name == root:
             self.running.event_seen = True
         self.queue.wake(root)
@@ -423,13 +445,16 @@ class Scheduler:
             if any(tracked.pod.spec.has_required_rules for tracked in self.registry.pending(root)):
                 self.queue.wake(root)
 
+    # ---- nominations and conditions
+
     def _nominations(self, root: str) -> list[Nominated]:
-        if not (self.registry.nominated or self.parked):
+        """Return every nominated pod, as the cycle of ``root`` sees it."""
+        registry = self.registry
+        if not (registry.nominated or self.parked):
             return []
-        found = ((self.registry.pods[name].pod, node) for name, node in sorted(self.registry.nominated.items()))
-        return [
-            Nominated(pod, node, self.registry.key_of(pod) == root) for pod, node in (*found, *self.parked.values())
-        ]
+        assignments = [(registry.pods[name].pod, node) for name, node in sorted(registry.nominated.items())]
+        assignments += self.parked.values()
+        return [Nominated(pod, node, is_own=registry.key_of(pod) == root) for pod, node in assignments]
 
     def _clear_nominations(self, tree: Group) -> None:
         for leaf in tree.leaves():
@@ -442,8 +467,9 @@ class Scheduler:
 
     def _set_condition(self, group: str, reason: Reason) -> None:
         """Set PodGroupInitiallyScheduled, unless it is already True (K21)."""
-        known = self.conditions.get(group)
-        if group in self.registry.groups and not (known and known.status):
+        current = self.conditions.get(group)
+        is_final = current is not None and current.status
+        if group in self.registry.groups and not is_final:
             self.conditions[group] = Condition(reason)
 
 

@@ -52,6 +52,11 @@ class WorkloadState:
         return self.spec.name
 
     @property
+    def cohort(self) -> QuotaNode:
+        """The root of the tree of queues that lend quota to its queue. A queue that stands alone is its own root."""
+        return self.queue.path()[-1]
+
+    @property
     def rank(self) -> tuple[int, int, str, int, str]:
         """The order within a queue. Kueue breaks ties by UID."""
         return -self.priority, self.queued_at, self.spec.uid, self.submitted, self.name

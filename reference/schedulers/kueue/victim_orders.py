@@ -15,7 +15,8 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.cluster.reasons import CaveatCode
 from reference.errors import series
-from reference.schedulers.kueue.admission import Admission, Order, UnevenVictims
+from reference.schedulers.kueue.admission import Admission, Order
+from reference.schedulers.kueue.uneven_victims import UnevenVictims
 
 _MAX_PERMUTED: Final = 3
 """Up to this many victims, every order is tried. Of more, each is tried as the last, which leaves the least to take."""

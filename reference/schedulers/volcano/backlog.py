@@ -10,8 +10,9 @@ from collections import deque
 from collections.abc import Hashable, Iterable, Mapping
 
 from reference.schedulers.volcano.api import Job, JobSpec, PodGroupPhase, Queue
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.options import Configuration, Point
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 
 
 class BacklogScheduler(Scheduler):

@@ -18,9 +18,9 @@ from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.volcano.api import PodGroupPhase, TaskStatus
 from reference.schedulers.volcano.diagnosis import Diagnosis
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.options import Edition, Options, Point
 from reference.schedulers.volcano.plugins.proportion import Proportion
-from reference.schedulers.volcano.scheduler import Record
 from reference.schedulers.volcano.snapshot import Snapshot
 from reference.schedulers.volcano.statement import Step, StepKind
 
@@ -59,7 +59,7 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """
     result, snapshot = _settle(Kept(), cluster, options)
     if result.placement.pending:
-        for plugin in snapshot.scheduler.open_session().at(Point.ALLOCATABLE):
+        for plugin in snapshot.scheduler.open_session().plugins.at(Point.ALLOCATABLE):
             if isinstance(plugin, Proportion):
                 return replace(result, obstacles=Obstacles(unused_shares=plugin.unused_shares()))
     return result

@@ -23,7 +23,10 @@ def capabilities(cluster: Cluster) -> dict[str, Mapping[str, int]]:
 def limits_by_leaf(session: Session) -> dict[str, list[tuple[str, Mapping[str, int]]]]:
     """Return, for each queue, the queues whose limits apply to its jobs, with those limits."""
     found: dict[str, list[tuple[str, Mapping[str, int]]]] = {name: [] for name in session.queues}
-    plugins, guarantees = session.plugins.values(), dict(total(queue.guarantee for queue in session.queues.values()))
+    plugins, guarantees = (
+        session.plugins.by_class_name.values(),
+        dict(total(queue.guarantee for queue in session.queues.values())),
+    )
     for name, queue in session.queues.items():
         if any(isinstance(each, Proportion) for each in plugins):
             found[name].append((name, real_capability(dict(session.total), guarantees, queue)))

@@ -93,7 +93,7 @@ class Diagnosis:
             return Reason(text, ReasonCode.NODE_RESERVED, action=action)
         if job.name in self._pipelined:
             return Reason("it is pipelined: it starts when terminating pods are gone", ReasonCode.NODE_RESERVED)
-        if invalid := session.job_valid(job):
+        if invalid := session.votes.job_valid(job):
             return Reason(invalid, ReasonCode.SHORT_OF_PODS)
         action = "backfill" if job.best_effort_pending == job.counts[TaskStatus.PENDING] else "allocate"
         if action not in self._actions:
@@ -135,7 +135,7 @@ class Diagnosis:
             if name in dimensions(request) and not session.total.get(name):
                 text = f"it needs {quantity(name, amount)} and no node has that resource"
                 return Reason(text, ReasonCode.NO_NODE_FITS, resource=name, needed=amount, available=0)
-        for plugin in (*session.at(Point.ALLOCATABLE), *session.at(Point.OVERUSED)):
+        for plugin in (*session.plugins.at(Point.ALLOCATABLE), *session.plugins.at(Point.OVERUSED)):
             if refusal := plugin.allocation_refusal(session.queues[job.queue], request):
                 return refusal
         if self._pipelined:
@@ -169,11 +169,13 @@ class Diagnosis:
     def _count_rejections(self, task: Task) -> Counter[str | None]:
         session = self._session
         if task.spec.constraints not in self._rejections:
-            never = (session.why_never(task, node) for node in session.nodes.values())
+            never = (session.chooser.why_never(task, node) for node in session.nodes.values())
             self._rejections[task.spec.constraints] = Counter(filter(None, never))
-        rules = session.pre_predicate(task)
-        nodes = session.index.admitting(task, session.admits)
-        rest = Counter(session.why_not(task, node) or (rules.why_not(node.node) if rules else None) for node in nodes)
+        rules = session.chooser.pre_predicate(task)
+        nodes = session.index.admitting(task, session.chooser.admits)
+        rest = Counter(
+            session.chooser.why_not(task, node) or (rules.why_not(node.node) if rules else None) for node in nodes
+        )
         return rest + self._rejections[task.spec.constraints]
 
     def _eviction_doubts(self, job: Job) -> tuple[str, Mapping[str, str]]:
@@ -183,7 +185,7 @@ class Diagnosis:
             if configured:
                 return "Volcano evicts only for jobs that are enqueued", {}
             return "its queue runs jobs of lower priority, but preempt is not among the actions" if outranks else "", {}
-        if not self._session.job_starving(job):
+        if not self._session.votes.job_starving(job):
             return "it has its minimum, so nothing is evicted for it" if configured else "", {}
         if not any(task.spec.preempts for task in job.in_status(TaskStatus.PENDING)):
             return "its preemptionPolicy is Never" if configured or outranks else "", {}
@@ -195,7 +197,9 @@ class Diagnosis:
 
     def _may_reclaim(self, job: Job) -> bool:
         session = self._session
-        return not session.overused(job.queue) and any(map(session.preemptive, job.in_status(TaskStatus.PENDING)))
+        return not session.votes.overused(job.queue) and any(
+            map(session.votes.preemptive, job.in_status(TaskStatus.PENDING))
+        )
 
     def _trial(self, action: str, job: Job) -> list[str]:
         """Return the jobs that would lose pods if ``action`` were configured."""
@@ -206,7 +210,7 @@ class Diagnosis:
         self._budget -= cost
         statement = (Preemption(session, job.queue) if action == "preempt" else Reclamation(session)).attempt(job)
         victims = {op.task.job.name for op in statement.operations if op.kind is StepKind.EVICT}
-        helps = session.job_pipelined(job)
+        helps = session.votes.job_pipelined(job)
         statement.discard()
         return sorted(victims) if helps else []
 
@@ -228,7 +232,7 @@ class Diagnosis:
         elif not outranks:
             return "preempt finds no job of lower priority in its queue"
         point = Point.PREEMPTABLE if action == "preempt" else Point.RECLAIMABLE
-        is_gang_asked = self._session.plugins.get("Gang") in self._session.at(point)
+        is_gang_asked = self._session.plugins.by_class_name.get("Gang") in self._session.plugins.at(point)
         note = " (the gang plugin protects minMember)" if is_gang_asked else ""
         if is_gang_asked and action == "reclaim":
             names = [each.name for each in self._at_minimum if each.queue != job.queue]

@@ -1,4 +1,4 @@
-"""An incremental index of the best node for a task, with the same result as ``Session.best_of``.
+"""An incremental index of the best node for a task, with the same result as ``NodeChooser.best_of``.
 
 A node's rank depends only on the task's shape and on the node. Each shape therefore has a heap of nodes, and a decision
 rescores only the nodes that changed since the last task of that shape. Predicates are evaluated once for each set of

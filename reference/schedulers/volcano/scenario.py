@@ -42,6 +42,7 @@ from reference.schedulers.volcano.api import (
     TaskStatus,
     TopologyMode,
 )
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.hypernodes import TOP
 from reference.schedulers.volcano.options import (
     ALL_POINTS,
@@ -53,7 +54,7 @@ from reference.schedulers.volcano.options import (
     Tiers,
 )
 from reference.schedulers.volcano.plugins import PLUGINS
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 
 _MAX_NUMBER: Final = 10**9
 _OF_EVENT: Final[Mapping[str, tuple[str, ...]]] = {

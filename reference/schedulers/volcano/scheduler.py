@@ -1,15 +1,24 @@
-"""Volcano's scheduler: a cache of the cluster with one method per event, and sessions over it.
+"""Volcano's scheduler as a state machine: what it knows of the cluster, with one method per event.
 
-The caller drives time through ``run_session`` and ``task_ended``. Each event returns a ``Record``. An impossible event,
-such as removing a node twice, changes nothing and returns the reason, which upstream only logs.
+Volcano does not react to each event. It keeps a *cache* of nodes, queues and jobs, and schedules from that cache in a
+periodic *session* (session.py). A job is a PodGroup, and a task is one of its pods. Here there is no clock: the caller
+delivers the events, and decides when a session runs and when a task ends. For a gang of two that needs the room of a
+running task of lower priority, with the preempt action configured:
+
+    add_job        its tasks are pending
+    run_session    the running task is evicted, and is *releasing*: it still holds its room
+    task_ended     the victim is gone, and is pending again
+    run_session    the gang's tasks are bound
+
+Each event returns a ``Record``. An impossible event, such as removing a node twice, changes nothing and returns the
+reason, which upstream only logs.
 """
 
 from __future__ import annotations
 
-import enum
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from reference.cluster import Node, Resources, RunningPod
 from reference.framework.neighbourhood import Neighbourhood
@@ -27,6 +36,7 @@ from reference.schedulers.volcano.api import (
     TaskStatus,
     queue_path,
 )
+from reference.schedulers.volcano.events import EventName, Record
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex
 from reference.schedulers.volcano.invariants import broken_invariants
@@ -38,52 +48,11 @@ from reference.schedulers.volcano.ties import Ties
 from reference.schedulers.volcano.usage import QueueUsage
 
 
-class EventName(enum.Enum):
-    """The scheduler method that produced a record."""
-
-    ADD_NODE = "add_node"
-    REMOVE_NODE = "remove_node"
-    DRAIN_NODE = "drain_node"
-    UNCORDON_NODE = "uncordon_node"
-    ADD_QUEUE = "add_queue"
-    ADD_JOB = "add_job"
-    UPDATE_JOB = "update_job"
-    DELETE_TASK = "delete_task"
-    SET_HYPER_NODES = "set_hyper_nodes"
-    DELETE_JOB = "delete_job"
-    ADD_TASK = "add_task"
-    TASK_ENDED = "task_ended"
-    SET_QUOTA = "set_quota"
-    RUN_SESSION = "run_session"
-
-
-@dataclass(frozen=True, slots=True)
-class Record:
-    """The record of an event. A non-empty ``reason`` says why it was refused.
-
-    ``bound`` and ``pipelined`` are (task, node) pairs. ``evicted`` tasks are releasing until ``task_ended``.
-    """
-
-    event: EventName
-    subject: str = ""
-    reason: str = ""
-    bound: tuple[tuple[str, str], ...] = ()
-    evicted: tuple[str, ...] = ()
-    pipelined: tuple[tuple[str, str], ...] = ()
-    steps: tuple[Step, ...] = ()
-    preemptors: tuple[tuple[str, str], ...] = ()
-    """For each task that a session evicted, the job that it made room for, and the action."""
-
-    def __str__(self) -> str:
-        did = [f"{task} on {node}" for task, node in self.bound] + [f"evict {task}" for task in self.evicted]
-        done = self.reason or ", ".join(did)
-        return f"{self.event.value} {self.subject}".rstrip() + (f": {done}" if done else "")
-
-
 class Scheduler:
     """The cache. Task names are unique in the cluster.
 
-    ``observer`` is called after each step of a session. ``failing_binds`` names the tasks whose next bind fails.
+    ``running`` and ``foreign`` are pods outside any job, which never end. The resources of the ``foreign`` ones are
+    part of ``Node.occupied`` already. ``observer`` is called after each step of a session.
     """
 
     def __init__(
@@ -98,8 +67,11 @@ class Scheduler:
         foreign: Iterable[RunningPod] = (),
     ) -> None:
         self.configuration = configuration or Configuration()
-        self.observer, self.ties = observer, ties or Ties()
+        self.observer = observer
+        self.ties = ties or Ties()
+        """Decides where upstream's order is arbitrary."""
         self.failing_binds: set[str] = set()
+        """The tasks whose next bind fails. Tests add to it."""
         self.session: Session | None = None
         """The open session, for observers. None between sessions."""
         self.queues: dict[str, Queue] = {ROOT: Queue(ROOT)}
@@ -108,9 +80,14 @@ class Scheduler:
         self.quotas: dict[tuple[str, str], int] = {}
         """volcano.sh/namespace.weight by namespace and ResourceQuota, including invalid values."""
         self._given_hyper_nodes = tuple(hyper_nodes)
+        """The network domains, such as racks. ``hyper_nodes`` is their tree over the present nodes."""
         self._numbers = serial_numbers()
+        """Numbers jobs and tasks in the order of their creation."""
         self._held: dict[str, Resources] = {}
-        self._around, self._usage = Neighbourhood(), QueueUsage()
+        self._around = Neighbourhood()
+        """Which pods are where, for the rules between pods."""
+        self._usage = QueueUsage()
+        """The totals of each queue, which are kept between sessions to save time."""
         self.nodes: dict[str, NodeInfo] = {}
         self._set_nodes({node.name: NodeInfo(node, self._around) for node in nodes})
         for pod in running:
@@ -137,12 +114,10 @@ class Scheduler:
         node = self.nodes.get(name)
         if node is None:
             return Record(EventName.REMOVE_NODE, name, "no node has that name")
-        lost = sorted(node.tasks)
-        for task in [node.tasks[task_name] for task_name in lost]:
-            self._recreate(task)
+        lost = self._recreate_tasks_on(node)
         self._around.remove_node(name)
-        self._set_nodes({n: info for n, info in self.nodes.items() if n != name})
-        return Record(EventName.REMOVE_NODE, name, evicted=tuple(lost))
+        self._set_nodes({other: info for other, info in self.nodes.items() if other != name})
+        return Record(EventName.REMOVE_NODE, name, evicted=lost)
 
     def drain_node(self, name: str) -> Record:
         """Cordon a node and recreate its pods as pending. Its capacity still counts for the queues' shares."""
@@ -150,12 +125,10 @@ class Scheduler:
         if node is None or not node.node.schedulable:
             why = "no node has that name" if node is None else "the node is cordoned already"
             return Record(EventName.DRAIN_NODE, name, why)
-        lost = sorted(node.tasks)
-        for task in [node.tasks[task_name] for task_name in lost]:
-            self._recreate(task)
+        lost = self._recreate_tasks_on(node)
         node.node = replace(node.node, schedulable=False)
         self._set_nodes(self.nodes)
-        return Record(EventName.DRAIN_NODE, name, evicted=tuple(lost))
+        return Record(EventName.DRAIN_NODE, name, evicted=lost)
 
     def uncordon_node(self, name: str) -> Record:
         """Make a node schedulable again."""
@@ -169,13 +142,18 @@ class Scheduler:
 
     def set_hyper_nodes(self, hyper_nodes: Iterable[HyperNode]) -> Record:
         """Replace the HyperNodes. A job with a topology is assigned to the lowest that holds its running pods."""
-        if (given := tuple(sorted(hyper_nodes, key=lambda each: (each.tier, each.name)))) != self._given_hyper_nodes:
-            self._given_hyper_nodes = given
+        lowest_first = tuple(sorted(hyper_nodes, key=lambda hyper_node: (hyper_node.tier, hyper_node.name)))
+        if lowest_first != self._given_hyper_nodes:
+            self._given_hyper_nodes = lowest_first
             self._set_nodes(self.nodes)
-        held = {h.name: {node.name for node in self.hyper_nodes.nodes(h.name)} for h in self._given_hyper_nodes}
+        names = [hyper_node.name for hyper_node in lowest_first]
+        members = {name: {node.name for node in self.hyper_nodes.nodes(name)} for name in names}
         for job in self.jobs.values():
-            used = {task.node for task in job.in_status(TaskStatus.RUNNING)} if job.spec.network_topology else None
-            job.allocated_hyper_node = next((name for name in held if used <= held[name]), TOP) if used else ""
+            job.allocated_hyper_node = ""
+            if job.spec.network_topology:
+                used_nodes = {task.node for task in job.in_status(TaskStatus.RUNNING)}
+                if used_nodes:
+                    job.allocated_hyper_node = next((name for name in members if used_nodes <= members[name]), TOP)
         return Record(EventName.SET_HYPER_NODES, "")
 
     # --- queues, jobs, pods ---
@@ -194,24 +172,24 @@ class Scheduler:
         """Create a PodGroup and its pods. ``running`` has the nodes of those that already run."""
         if spec.name in self.jobs:
             return Record(EventName.ADD_JOB, spec.name, "a job of that name already exists")
-        names = Counter(task.name for task in spec.tasks)
-        taken = next((name for name, times in names.items() if name in self.tasks or times > 1), None)
-        if taken is not None:
-            return Record(EventName.ADD_JOB, spec.name, f"two pods are named {taken!r}")
-        where = dict(running or {})
-        unknown = next((n for n in where.values() if n not in self.nodes), None)
-        if unknown is not None:
-            return Record(EventName.ADD_JOB, spec.name, f"no node is named {unknown!r}")
+        for name, times in Counter(task.name for task in spec.tasks).items():
+            if times > 1 or name in self.tasks:
+                return Record(EventName.ADD_JOB, spec.name, f"two pods are named {name!r}")
+        node_of = running or {}
+        for node in node_of.values():
+            if node not in self.nodes:
+                return Record(EventName.ADD_JOB, spec.name, f"no node is named {node!r}")
         job = Job(spec, next(self._numbers))
         self.jobs[spec.name] = job
-        for each in spec.tasks:
-            status = TaskStatus.RUNNING if each.name in where else TaskStatus.PENDING
-            self.restore_task(job, each, status, where.get(each.name, ""))
+        for task in spec.tasks:
+            status = TaskStatus.RUNNING if task.name in node_of else TaskStatus.PENDING
+            self.restore_task(job, task, status, node_of.get(task.name, ""))
         return Record(EventName.ADD_JOB, spec.name)
 
     def restore_task(self, job: Job, spec: TaskSpec, status: TaskStatus, node: str = "") -> None:
         """Add a pod in any state, as from a snapshot. Its name must be new and its node must exist."""
-        task = self.tasks[spec.name] = Task(spec, job, next(self._numbers))
+        task = Task(spec, job, next(self._numbers))
+        self.tasks[spec.name] = task
         task.status, task.node = status, node
         job.add(task)
         if node:
@@ -219,27 +197,36 @@ class Scheduler:
             self._index.touch(node)
 
     def restart(self, queues: Iterable[Queue], staying: Container[Job]) -> None:
-        """Keep only the nodes. The tasks of ``staying`` remain on theirs, and each such job must be ``adopt``ed."""
+        """Forget all but the nodes, so that the next snapshot of the same cluster need not build them again.
+
+        The tasks of the ``staying`` jobs remain on their nodes, and the caller must ``adopt`` each of those jobs.
+        """
         for job in self.jobs.values():
             if job not in staying:
                 for task in job.tasks.values():
-                    self._leave(task)
-        self.queues, self.jobs, self.tasks, self.quotas = {ROOT: Queue(ROOT)}, {}, {}, {}
+                    self._take_off_node(task)
+        self.queues = {ROOT: Queue(ROOT)}
+        self.jobs, self.tasks, self.quotas = {}, {}, {}
         self._usage = QueueUsage()
         for queue in queues:
             self.add_queue(queue)
 
     def adopt(self, job: Job) -> None:
-        """Add a job again whose tasks have not changed since they were added. It ends as a new job would."""
-        self.jobs[job.name], job.number = job, next(self._numbers)
-        job.phase, job.allocated_hyper_node = job.spec.phase, job.spec.allocated_hyper_node
-        job.reason, job.failure, job.fit_errors = "", None, {}
+        """Add a job that stayed through ``restart``. The result is the same as if it had been added anew."""
+        self.jobs[job.name] = job
+        job.number = next(self._numbers)
+        job.phase = job.spec.phase
+        job.allocated_hyper_node = job.spec.allocated_hyper_node
+        job.reason = ""
+        job.failure = None
+        job.fit_errors = {}
         self.tasks.update(job.tasks)
         for task in job.tasks.values():
-            task.number, task.nominated = next(self._numbers), task.spec.nominated
+            task.number = next(self._numbers)
+            task.nominated = task.spec.nominated
             if task.node:
-                beside = self.nodes[task.node].tasks
-                beside[task.name] = beside.pop(task.name)
+                on_node = self.nodes[task.node].tasks
+                on_node[task.name] = on_node.pop(task.name)  # moves it to the end, where a new task would be
 
     def update_job(self, name: str, min_available: int) -> Record:
         """Change a PodGroup's minMember."""
@@ -263,12 +250,12 @@ class Scheduler:
         """End a pod. A running one succeeds, and an evicted one is recreated as pending."""
         task = self.tasks.get(name)
         if task is None or task.status not in (TaskStatus.RUNNING, TaskStatus.RELEASING):
-            state = "there" if task is None else "on a node"
-            return Record(EventName.TASK_ENDED, name, f"no such pod is {state}")
+            why = "no such pod is there" if task is None else "no such pod is on a node"
+            return Record(EventName.TASK_ENDED, name, why)
         if task.status is TaskStatus.RELEASING:
             self._recreate(task)
         else:
-            self._leave(task)
+            self._take_off_node(task)
             task.job.set_status(task, TaskStatus.SUCCEEDED)
         return Record(EventName.TASK_ENDED, name)
 
@@ -277,7 +264,7 @@ class Scheduler:
         task = self.tasks.pop(name, None)
         if task is None:
             return Record(EventName.DELETE_TASK, name, "no such pod exists")
-        self._leave(task)
+        self._take_off_node(task)
         task.job.remove(task)
         return Record(EventName.DELETE_TASK, name)
 
@@ -319,20 +306,22 @@ class Scheduler:
             if self.observer is not None:
                 self.observer(step)
 
-        session = self.session = self.open_session(note)
+        session = self.open_session(note)
+        self.session = session
         session.note(StepKind.OPEN)
         for action in self.configuration.actions:
             session.action = action
             session.note(StepKind.START)
             ACTIONS[action](session)
         session.action = ""
-        pipelined = tuple(sorted((task.name, task.node) for task in session.pipelined.values()))
+        # Closing takes the pipelined tasks off their nodes.
+        pipelined = tuple(sorted((task.name, task.node) for task in session.decisions.pipelined.values()))
         session.close()
         self.session = None
         session.note(StepKind.CLOSE)
-        bound = tuple((task.name, task.node) for task in session.bound)
-        evicted = tuple(task.name for task in session.evicted)
-        preemptors = tuple(session.preemptors[name] for name in evicted)
+        bound = tuple((task.name, task.node) for task in session.decisions.bound)
+        evicted = tuple(task.name for task in session.decisions.evicted)
+        preemptors = tuple(session.decisions.preemptors[name] for name in evicted)
         return Record(
             EventName.RUN_SESSION,
             bound=bound,
@@ -345,24 +334,24 @@ class Scheduler:
     def open_session(self, note: Callable[[Step], None] = lambda step: None) -> Session:
         """Return a new session. The caller runs its actions and closes it."""
         return Session(
-            self.configuration,
-            dict(sorted(self.shown_jobs().items())),
-            self.queues,
-            self.nodes,
-            self.hyper_nodes,
-            self._index,
-            self.namespace_weights(),
-            self.failing_binds,
-            note,
-            self._total,
-            self.ties,
-            self._around,
-            self._usage,
-            self._leave_line,
+            configuration=self.configuration,
+            jobs=dict(sorted(self.shown_jobs().items())),
+            queues=self.queues,
+            nodes=self.nodes,
+            hyper_nodes=self.hyper_nodes,
+            index=self._index,
+            namespace_weights=self.namespace_weights(),
+            failing_binds=self.failing_binds,
+            note=note,
+            total=self._total,
+            ties=self.ties,
+            around=self._around,
+            usage=self._usage,
+            leave_line=self._leave_line,
         )
 
     def shown_jobs(self) -> Mapping[str, Job]:
-        """Return the jobs with which a session starts."""
+        """Return the jobs with which a session starts. ``BacklogScheduler`` hides some."""
         return self.jobs
 
     def held(self, node: str) -> Resources:
@@ -376,26 +365,34 @@ class Scheduler:
     # --- helpers ---
 
     def _leave_line(self, job: Job) -> Job | None:
-        """Note that a job no longer waits to be enqueued. Return the job that was hidden behind it, if any."""
+        """For ``BacklogScheduler``: a job no longer waits to be enqueued, so return the job hidden behind it."""
         return None
 
     def _set_nodes(self, nodes: dict[str, NodeInfo]) -> None:
+        """Replace the nodes, and rebuild all that is derived from them."""
         self.nodes = dict(sorted(nodes.items()))
-        everyone = list(self.nodes.values())
-        self._index = NodeIndex(everyone)
-        self.hyper_nodes = HyperNodes(self._given_hyper_nodes, everyone)
+        in_order = list(self.nodes.values())
+        self._index = NodeIndex(in_order)
+        self.hyper_nodes = HyperNodes(self._given_hyper_nodes, in_order)
         self._total: Amounts = {}
-        for node in everyone:
+        for node in in_order:
             change(self._total, node.allocatable)
 
-    def _leave(self, task: Task) -> None:
+    def _take_off_node(self, task: Task) -> None:
         if task.node:
             if task.status is not TaskStatus.SUCCEEDED:
                 self.nodes[task.node].remove(task)
                 self._index.touch(task.node)
             task.node = ""
 
+    def _recreate_tasks_on(self, node: NodeInfo) -> tuple[str, ...]:
+        names = tuple(sorted(node.tasks))
+        for name in names:
+            self._recreate(node.tasks[name])
+        return names
+
     def _recreate(self, task: Task) -> None:
-        self._leave(task)
+        """Replace a pod with a new pending one of the same name, as its controller would."""
+        self._take_off_node(task)
         task.job.set_status(task, TaskStatus.PENDING)
         task.number = next(self._numbers)

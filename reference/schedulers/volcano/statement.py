@@ -72,7 +72,7 @@ class Statement:
     def allocate(self, task: Task, node: NodeInfo) -> None:
         """Allocate idle resources of the node to the task."""
         self.session.place(task, node, TaskStatus.ALLOCATED)
-        self.session.nominations.pop(task.name, None)
+        self.session.decisions.nominations.pop(task.name, None)
         self._note(StepKind.ALLOCATE, task, node)
 
     def pipeline(self, task: Task, node: NodeInfo) -> None:
@@ -80,18 +80,18 @@ class Statement:
         self.session.place(task, node, TaskStatus.PIPELINED)
         victims = [op.task for op in self.operations if op.kind is StepKind.EVICT]
         for victim in victims:
-            self.session.preemptors[victim.name] = task.job.name, self.session.action
+            self.session.decisions.preemptors[victim.name] = task.job.name, self.session.action
         # Upstream publishes the nomination even if the statement is discarded later.
         if victims:
-            self.session.nominations[task.name] = task, node.name
+            self.session.decisions.nominations[task.name] = task, node.name
         else:
-            self.session.nominations.pop(task.name, None)
+            self.session.decisions.nominations.pop(task.name, None)
         self._note(StepKind.PIPELINE, task, node)
 
     def evict(self, task: Task) -> None:
         """Evict a running task. Its resources are releasing until it ends."""
         node = self.session.nodes[task.node]
-        self.session.restate(task, TaskStatus.RELEASING)
+        self.session.set_evicted(task, is_evicted=True)
         self._note(StepKind.EVICT, task, node)
 
     def discard(self) -> None:
@@ -137,7 +137,7 @@ class Statement:
 
     def _undo(self, op: Operation) -> None:
         if op.kind is StepKind.EVICT:
-            self.session.restate(op.task, TaskStatus.RUNNING)
+            self.session.set_evicted(op.task, is_evicted=False)
         else:
             self.session.unplace(op.task)
 

@@ -16,8 +16,9 @@ from model.language import Machine
 from model.results.trace import Value
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources
 from reference.schedulers.volcano.api import JobSpec, PodGroupPhase, Queue, Task, TaskSpec, TaskStatus
+from reference.schedulers.volcano.events import EventName, Record
 from reference.schedulers.volcano.options import Configuration, Edition, tiers
-from reference.schedulers.volcano.scheduler import EventName, Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
 from specs._support.walking import Call, Divergence, Report
 from specs.predicate_cache.design import Annotation, Constraint, First, Host, Selection, Template, Workload, cluster
@@ -131,7 +132,11 @@ class Reporter:
         assert session is not None
         if any(other.role == task.role and other.shape != task.shape for other in task.job.tasks.values()):
             return {}  # the cache may refuse a node that fits
-        return {f"checked[{name}]": "FITS" for name, node in session.nodes.items() if not session.why_not(task, node)}
+        return {
+            f"checked[{name}]": "FITS"
+            for name, node in session.nodes.items()
+            if not session.chooser.why_not(task, node)
+        }
 
 
 def observed(subject: Subject, scheduler: Scheduler, is_idle: bool = False) -> dict[str, Value]:

@@ -17,10 +17,11 @@ from model.language import Machine
 from model.results.trace import Value
 from reference.cluster import Node, Resources
 from reference.schedulers.volcano.api import Job, JobSpec, PodGroupPhase, Queue, TaskSpec, TaskStatus
+from reference.schedulers.volcano.events import EventName, Record
 from reference.schedulers.volcano.options import Configuration, Edition, tiers
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.proportion import Proportion
-from reference.schedulers.volcano.scheduler import EventName, Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
 from specs._support.walking import Call, Report
 from specs.volcano import design as spec
@@ -210,7 +211,7 @@ def observed(
     if session is None or is_idle:
         return seen
     seen["session"] = spec.Session.OPEN.name
-    proportion, drf = session.plugins["Proportion"], session.plugins["Drf"]
+    proportion, drf = session.plugins.by_class_name["Proportion"], session.plugins.by_class_name["Drf"]
     assert isinstance(proportion, Proportion)
     assert isinstance(drf, Drf)
     for queue, attr in proportion.attrs.items():

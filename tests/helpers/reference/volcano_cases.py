@@ -32,8 +32,9 @@ from reference.schedulers.volcano.api import (
     TaskStatus,
     TopologyMode,
 )
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.options import Configuration, Edition, one_tier
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 
 ACTIONS = (
     ("enqueue", "allocate", "backfill"),

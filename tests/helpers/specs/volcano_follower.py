@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from model.language import Machine
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.events import Record
+from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
 from specs.volcano.conformance.binding import Reporter, Subject
 from tests.helpers.specs.sessions import SessionFollower

@@ -87,6 +87,6 @@ def test_whether_the_job_of_the_report_starts(edition: Edition, annotation: Anno
 
 def test_a_fault_of_the_reference_diverges(monkeypatch: pytest.MonkeyPatch) -> None:
     """A cache that forgets lets the master's nodes be tried for the worker, where the spec refuses them."""
-    monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: self._session.best(task))
+    monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: self._session.chooser.best(task))
     machine = machine_for(scope(edition=Edition.DESIGN, annotation=Annotation.NONE, first=First.MASTER))
     assert fuzz(machine, PredicateCacheDriver, 100).failure.kind.name == "STEP"

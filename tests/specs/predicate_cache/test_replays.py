@@ -55,7 +55,7 @@ def test_a_job_that_never_starts_is_discarded_in_every_run(annotation: Annotatio
 def test_a_fault_of_the_reference_is_found_by_runs_of_the_spec(fault: str, monkeypatch: pytest.MonkeyPatch) -> None:
     given = scope(annotation=Annotation.NONE, edition=Edition.DESIGN, first=First.MASTER, jobs=1)
     if fault == "forgets":
-        monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: self._session.best(task))
+        monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: self._session.chooser.best(task))
     elif fault == "remembers":
         given = scope(annotation=Annotation.NONE, edition=Edition.DESIGN, cache=False, first=First.MASTER, jobs=1)
         monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: None)

@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 
 from model.language import Machine
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.plugins.plugin import Key
-from reference.schedulers.volcano.scheduler import Record
 from reference.schedulers.volcano.ties import Ties
 from specs._support.loading import load_spec
 from specs._support.walking import Divergence

@@ -7,8 +7,9 @@ from collections.abc import Callable
 
 from model.language import Machine
 from reference.schedulers.volcano.api import TaskSpec, TaskStatus
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.options import Edition as ReferenceEdition
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 from specs._support.walking import Call
 from specs.volcano import design as spec
 from specs.volcano.conformance.binding import Place, Subject, job_name, subject_for

@@ -35,7 +35,7 @@ def allocate(session: Session) -> None:
         job.failure = None
         if not job.counts[TaskStatus.PENDING] or job in futile:
             continue
-        reason = session.job_valid(job)
+        reason = session.votes.job_valid(job)
         if reason is not None:
             job.reason = reason
         elif job.counts[TaskStatus.PENDING] > job.best_effort_pending:
@@ -65,7 +65,7 @@ def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:
     if statement is None:
         session.note(StepKind.DISCARD, job, reason=job.reason)
         return False
-    if not session.job_ready(job):
+    if not session.votes.job_ready(job):
         session.note(StepKind.LEAVE, job)
         return False
     placed = bool(statement.operations)
@@ -107,7 +107,11 @@ def _place_in_best_domain(
                 assert topology is not None
                 score = topology.hyper_node_score(job.tasks.values(), name)
                 _place_until_ready(session, job, left, name, statement)
-            if score is not None and statement.operations and (session.job_ready(job) or session.job_pipelined(job)):
+            if (
+                score is not None
+                and statement.operations
+                and (session.votes.job_ready(job) or session.votes.job_pipelined(job))
+            ):
                 solutions[name] = _Solution(list(statement.operations), left, score)
             statement.discard()
         if solutions:
@@ -116,7 +120,7 @@ def _place_in_best_domain(
             statement.recover(solutions[best].operations)
             tasks[:] = solutions[best].left
             job.failure = None
-            if topology and session.job_ready(job):
+            if topology and session.votes.job_ready(job):
                 job.allocated_hyper_node = session.hyper_nodes.common(job.allocated_hyper_node, best)
             return statement
     has_topology = job.spec.network_topology or any(each.network_topology for each in job.spec.sub_jobs)
@@ -136,7 +140,7 @@ def _best_domain(session: Session, scores: Mapping[T, Score]) -> T:
 def _place_until_ready(session: Session, job: Job, tasks: list[Task], domain: str, statement: Statement) -> None:
     while tasks and (part := _place(session, job, tasks, domain)) and part.operations:
         statement.take_over(part)
-        if session.job_ready(job):
+        if session.votes.job_ready(job):
             break
 
 
@@ -179,7 +183,7 @@ def _place_sub_jobs(session: Session, job: Job, tasks: list[Task], domain: str, 
             return None
 
     def is_done() -> bool:
-        return bool(statement.operations) and session.job_ready(job)
+        return bool(statement.operations) and session.votes.job_ready(job)
 
     while others and not is_done() and (part := _place(session, job, others, domain, 1)):
         statement.take_over(part)
@@ -228,7 +232,7 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str, count: in
 
     while tasks:
         task = tasks.pop()
-        if not session.allocatable(task):
+        if not session.votes.allocatable(task):
             job.reason = f"queue {job.queue} has reached its limit"
             if job.failure is None:
                 fail(task, ReasonCode.QUOTA)
@@ -255,9 +259,13 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str, count: in
             statement.pipeline(task, node)
         if topology is not None:
             near = session.hyper_nodes.common(near, session.hyper_nodes.of_node(node.name))
-        if len(statement.operations) == count if count else session.job_ready(job):
+        if len(statement.operations) == count if count else session.votes.job_ready(job):
             break
-    if len(statement.operations) == count if count else session.job_ready(job) or session.job_pipelined(job):
+    if (
+        len(statement.operations) == count
+        if count
+        else session.votes.job_ready(job) or session.votes.job_pipelined(job)
+    ):
         return statement
     statement.discard()
     if ties and attempt:
@@ -304,29 +312,29 @@ class ErrorCache:
             nominated is not None
             and nominated.name not in self._errors.get(task.role, ())
             and (domain == TOP or domain in self._session.hyper_nodes.holding(nominated.name))
-            and self._session.best_of(task, [nominated], "")
+            and self._session.chooser.best_of(task, [nominated], "")
         ):
             return nominated
         if task.role not in self._mixed:
             if domain == TOP and not near:
-                return self._session.best(task)
-            return self._session.best_of(task, self._session.hyper_nodes.nodes(domain), near)
+                return self._session.chooser.best(task)
+            return self._session.chooser.best_of(task, self._session.hyper_nodes.nodes(domain), near)
         errors = self._errors.setdefault(task.role, {})
         left = []
-        others = self._session.pre_predicate(task)
+        others = self._session.chooser.pre_predicate(task)
         for node in self._session.hyper_nodes.nodes(domain):
             if node.name in errors:
                 continue
-            error = self._session.why_not(task, node) or (others.why_not(node.node) if others else None)
+            error = self._session.chooser.why_not(task, node) or (others.why_not(node.node) if others else None)
             if error is None:
                 left.append(node)
             else:
                 errors[node.name] = error
-        return self._session.best_of(task, left, near)
+        return self._session.chooser.best_of(task, left, near)
 
     def skipped(self, task: Task, domain: str) -> str:
         """Return a node that only the cache keeps the task from, or an empty string."""
         if task.role not in self._mixed:
             return ""
-        node = self._session.best_of(task, self._session.hyper_nodes.nodes(domain), "")
+        node = self._session.chooser.best_of(task, self._session.hyper_nodes.nodes(domain), "")
         return "" if node is None else node.name

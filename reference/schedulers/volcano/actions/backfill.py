@@ -11,29 +11,29 @@ from reference.schedulers.volcano.statement import StepKind
 
 def backfill(session: Session) -> None:
     """Allocate each best-effort task separately. A job's tasks are bound only once it is ready."""
-    for task in list(session.touched.values()):
+    for task in list(session.decisions.unbound.values()):
         if task.is_best_effort and task.status is TaskStatus.PIPELINED:
             session.unplace(task)
-            session.pipelined.pop(task.name, None)
+            session.decisions.pipelined.pop(task.name, None)
     lines: dict[str, Jobs] = {}
     for job in session.jobs.values():
-        if job.phase is not PodGroupPhase.PENDING and job.best_effort_pending and session.job_valid(job) is None:
+        if job.phase is not PodGroupPhase.PENDING and job.best_effort_pending and session.votes.job_valid(job) is None:
             lines.setdefault(job.queue, Jobs(session)).push(job)
-    for queue in sorted(lines, key=session.queue_key):
+    for queue in sorted(lines, key=session.orders.queue_key):
         while lines[queue]:
             job = lines[queue].pop()
             tasks = [task for task in tasks_in_order(session, job) if task.is_best_effort]
             while tasks:
                 task = tasks.pop()
-                if session.configuration.limits_backfill and not session.allocatable(task):
+                if session.configuration.limits_backfill and not session.votes.allocatable(task):
                     job.failure = job.failure or Failure(task, (), ReasonCode.QUOTA)
                     continue
                 session.prefiltered.add(task.name)
-                node = session.best(task)
+                node = session.chooser.best(task)
                 if node is None or not node.fits(task.resreq):
                     job.failure = job.failure or Failure(task, (), ReasonCode.NO_NODE_FITS)
                     continue
                 session.place(task, node, TaskStatus.ALLOCATED)
-                if session.job_ready(job):
+                if session.votes.job_ready(job):
                     session.dispatch(job)
                 session.note(StepKind.BACKFILL, job, task.name, node.name)

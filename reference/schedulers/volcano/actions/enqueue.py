@@ -24,7 +24,7 @@ def enqueue(session: Session) -> None:
         if session.configuration.explains or job.spec.min_resources is None:
             return False
         if (known := refused.get(key := (job.queue, job.spec.min_resources))) is None:
-            known = refused[key] = bool(session.enqueue_refusal(job))
+            known = refused[key] = bool(session.votes.enqueue_refusal(job))
         return known
 
     for job in session.jobs.values():
@@ -33,7 +33,7 @@ def enqueue(session: Session) -> None:
                 lines.setdefault(job.queue, Jobs(session)).push(job)
         elif is_limited and job.phase is not PodGroupPhase.COMPLETED:
             started.update(queue_path(session.queues, job.queue))
-    for queue in sorted(lines, key=session.queue_key):
+    for queue in sorted(lines, key=session.orders.queue_key):
         while lines[queue]:
             if not is_futile(job := lines[queue].pop()):
                 _try(session, job, started)
@@ -49,10 +49,10 @@ def _try(session: Session, job: Job, started: Counter[str]) -> None:
             text = f"queue {name} has reached its limit of running applications"
             job.reason = Reason(text, ReasonCode.MAX_APPLICATIONS, queue=name)
             return
-    if job.spec.min_resources is not None and (refusal := session.enqueue_refusal(job)):
+    if job.spec.min_resources is not None and (refusal := session.votes.enqueue_refusal(job)):
         job.reason = refusal
         return
-    for plugin in session.at(Point.JOB_ENQUEUED):
+    for plugin in session.plugins.at(Point.JOB_ENQUEUED):
         plugin.job_enqueued(job)
     job.phase = PodGroupPhase.INQUEUE
     started.update(queue_path(session.queues, job.queue))

@@ -17,7 +17,7 @@ class FutileTurns:
 
     def __init__(self, session: Session) -> None:
         self._session = session
-        needs_minimum = session.at(Point.JOB_READY) and session.at(Point.JOB_PIPELINED)
+        needs_minimum = session.plugins.at(Point.JOB_READY) and session.plugins.at(Point.JOB_PIPELINED)
         self._may_skip = bool(needs_minimum) and not session.configuration.explains and not session.follows_the_design()
         self._known: dict[tuple[str, Minimum], bool] = {}
 
@@ -38,7 +38,9 @@ class FutileTurns:
         if not all(_may_hold(session.nodes.values(), request, count) for request, count in minimum):
             return True
         whole = total(request * count for request, count in minimum)
-        return any(each.allocation_refusal(session.queues[queue], whole) for each in session.at(Point.ALLOCATABLE))
+        return any(
+            each.allocation_refusal(session.queues[queue], whole) for each in session.plugins.at(Point.ALLOCATABLE)
+        )
 
 
 def _may_hold(nodes: Iterable[NodeInfo], request: Resources, count: int) -> bool:

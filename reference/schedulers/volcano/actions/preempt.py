@@ -34,7 +34,7 @@ def preempt(session: Session) -> None:
         if job.spec.network_topology is None and not job.spec.sub_jobs:
             starving.setdefault(job.queue, []).append(job)
     running = by_queue(session) if starving else {}
-    for queue in sorted(starving, key=session.queue_key):
+    for queue in sorted(starving, key=session.orders.queue_key):
         preemption, line = Preemption(session, queue, running.get(queue, [])), Jobs(session)
         for job in starving[queue]:
             line.push(job)
@@ -69,9 +69,9 @@ class Preemption:
         tasks, priority = tasks_in_order(self._session, job), job.spec.priority
         if priority not in self._exposed:
             self._exposed[priority] = {
-                task.node for task in running_tasks(self._session.preemptable_jobs(priority, self._jobs))
+                task.node for task in running_tasks(self._session.votes.preemptable_jobs(priority, self._jobs))
             }
-        while tasks and self._session.job_starving(job):
+        while tasks and self._session.votes.job_starving(job):
             self._for_task(statement, tasks.pop(), self._exposed[priority], own=False)
         if statement.operations:
             self._failed.clear()
@@ -89,7 +89,7 @@ class Preemption:
 
     def _for_task(self, statement: Statement, task: Task, exposed: Collection[str], *, own: bool) -> bool:
         """Pipeline the task on the best node on which evictions make room for it, also in its queue."""
-        session, rules = self._session, self._session.pre_predicate(task)
+        session, rules = self._session, self._session.chooser.pre_predicate(task)
         key = own, task.role, attempt_key(task, has_rules=rules is not None or bool(task.nominated))
         if key in self._failed or not task.spec.preempts:
             return False
@@ -118,8 +118,8 @@ class Preemption:
         self, task: Task, nodes: Sequence[NodeInfo], exposed: Collection[str], *, own: bool
     ) -> Iterator[tuple[NodeInfo, list[Task]]]:
         """Yield the nodes that have room for the task, now or without their victims."""
-        free = self._session.with_room(task)
-        free = free if free and self._session.allocatable(task) else ()
+        free = self._session.chooser.with_room(task)
+        free = free if free and self._session.votes.allocatable(task) else ()
         if not exposed and not free:
             return
         for node in nodes:
@@ -131,15 +131,17 @@ class Preemption:
         self, statement: Statement, task: Task, nodes: Sequence[NodeInfo], usable: dict[str, list[Task]], *, own: bool
     ) -> bool:
         session = self._session
-        batch = session.batch_scores(task, nodes, "")
-        own_scores = session.scores(task, [session.nodes[name] for name in usable])
+        batch = session.chooser.batch_scores(task, nodes, "")
+        own_scores = session.chooser.scores(task, [session.nodes[name] for name in usable])
         scores = {name: score + batch.get(name, 0) for name, score in zip(usable, own_scores, strict=True)}
         ranked = sorted(usable, key=lambda name: -scores[name])
         best = [name for name in ranked if scores[name] == scores[ranked[0]]]
         for name in (*drawn_nodes(session, best), *ranked[len(best) :]):
             node, victims = session.nodes[name], usable[name]
             if victims and session.ties.choices:
-                victims = drawn_victims(session, self._candidates(task, node, own), partial(session.preemptable, task))
+                victims = drawn_victims(
+                    session, self._candidates(task, node, own), partial(session.votes.preemptable, task)
+                )
             if self._on_node(statement, task, node, victims):
                 return True
         return False
@@ -152,7 +154,7 @@ class Preemption:
         node = self._session.nodes.get(task.nominated)
         if node is None or node not in resolvable:
             return node is not None
-        rules = self._session.pre_predicate(task)
+        rules = self._session.chooser.pre_predicate(task)
         passes = not (rules and rules.why_not(node.node)) and node.scored().free.get(PODS, 1) > 0
         if passes and task.name in self._session.prefiltered:
             return False
@@ -169,7 +171,7 @@ class Preemption:
 
     def _victims(self, task: Task, node: NodeInfo, own: bool) -> list[Task]:
         candidates = self._candidates(task, node, own)
-        return self._session.preemptable(task, candidates) if candidates else []
+        return self._session.votes.preemptable(task, candidates) if candidates else []
 
     def _candidates(self, task: Task, node: NodeInfo, own: bool) -> list[Task]:
         candidates = (
@@ -183,7 +185,7 @@ class Preemption:
 
     def _on_node(self, statement: Statement, task: Task, node: NodeInfo, victims: list[Task]) -> bool:
         on_node = Statement(self._session)
-        for victim in self._session.victims_in_order(victims, task):
+        for victim in self._session.orders.victims_in_order(victims, task):
             if self._fits(task, node):
                 break
             on_node.evict(victim)
@@ -198,4 +200,4 @@ class Preemption:
         ports = task.spec.neighbours.host_ports
         if ports and own_filter(self._session, InterPodConstraints(host_ports=ports)).why_not(node.node):
             return False
-        return self._session.allocatable(task) and self._session.why_not(task, node) is None
+        return self._session.votes.allocatable(task) and self._session.chooser.why_not(task, node) is None

@@ -35,9 +35,9 @@ def reclaim(session: Session) -> None:
         lines.setdefault(job.queue, Jobs(session)).push(job)
     reclamation = Reclamation(session)
     while lines:
-        queue = min(lines, key=session.queue_key)
+        queue = min(lines, key=session.orders.queue_key)
         line = lines.pop(queue)
-        if session.overused(queue):
+        if session.votes.overused(queue):
             continue
         while line:
             job = line.pop()
@@ -68,18 +68,20 @@ class Reclamation:
         session = self._session
         statement, failed = Statement(session), self._failed
         tasks = tasks_in_order(session, job)
-        while tasks and session.job_starving(job):
+        while tasks and session.votes.job_starving(job):
             task = tasks.pop()
-            if not task.spec.preempts or not session.preemptive(task):
+            if not task.spec.preempts or not session.votes.preemptive(task):
                 continue
             session.prefiltered.add(task.name)
-            if (key := attempt_key(task, has_rules=session.pre_predicate(task) is not None)) not in self._failed:
+            if (
+                key := attempt_key(task, has_rules=session.chooser.pre_predicate(task) is not None)
+            ) not in self._failed:
                 self._refresh(job.queue)
                 if self._for_task(statement, task):
                     self._failed = set()
                 else:
                     self._failed.add(key)
-        if statement.operations and session.job_pipelined(job):
+        if statement.operations and session.votes.job_pipelined(job):
             # Until now the old lists were good enough, because an eviction makes no other task spare.
             for queue in {op.task.job.queue for op in statement.operations} & self._fresh.keys():
                 self._stale[queue] = self._fresh.pop(queue)
@@ -93,14 +95,16 @@ class Reclamation:
                 del self._spare[node][queue]
                 if not self._spare[node]:
                     del self._spare[node]
-            spare = self._fresh[queue] = by_node(self._session.spare_tasks(running_tasks(self._jobs.get(queue, ()))))
+            spare = self._fresh[queue] = by_node(
+                self._session.votes.spare_tasks(running_tasks(self._jobs.get(queue, ())))
+            )
             for node, tasks in spare.items():
                 self._spare.setdefault(node, {})[queue] = tasks
 
     def _for_task(self, statement: Statement, task: Task) -> bool:
         """Pipeline the task on the first node on which the plugins' victims make room for it."""
         session, queue = self._session, task.job.queue
-        free, spare_by_node = session.with_room(task), self._spare
+        free, spare_by_node = session.chooser.with_room(task), self._spare
 
         def may_help(node: NodeInfo) -> bool:
             spare = [each for name, own in spare_by_node[node.name].items() if name != queue for each in own]
@@ -121,12 +125,12 @@ class Reclamation:
             # two agree in some session. With any other fixed order they might never agree.
             victims = []
             if node.name not in free:
-                ordered = session.victims_in_order(reclaimees, task)
-                victims = drawn_victims(session, ordered, partial(session.reclaimable, task))
+                ordered = session.orders.victims_in_order(reclaimees, task)
+                victims = drawn_victims(session, ordered, partial(session.votes.reclaimable, task))
             if not would_fit(task, node, victims):
                 continue
             on_node = Statement(session)
-            for victim in session.victims_in_order(victims, task):
+            for victim in session.orders.victims_in_order(victims, task):
                 if not node.short_of(task.resreq):
                     break
                 on_node.evict(victim)

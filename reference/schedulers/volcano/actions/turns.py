@@ -20,7 +20,7 @@ class Jobs:
         self._heap: list[tuple[Key, Job]] = []
 
     def push(self, job: Job) -> None:
-        heapq.heappush(self._heap, (self._session.job_key(job), job))
+        heapq.heappush(self._heap, (self._session.orders.job_key(job), job))
 
     def pop(self) -> Job:
         return heapq.heappop(self._heap)[1]
@@ -52,9 +52,9 @@ class Turns:
     def pop(self) -> Job | None:
         """Return the next job: by queue, skipping overused ones, then by namespace. SHIPPED puts namespaces first."""
         session, keys = self._session, self._keys
-        if session.are_queues_coupled or self._edition is Edition.SHIPPED or type(session.ties) is not Ties:
+        if session.orders.are_queues_coupled or self._edition is Edition.SHIPPED or type(session.ties) is not Ties:
             keys.clear()
-        elif self._placed == (placed := len(session.touched) + len(session.bound)) and (
+        elif self._placed == (placed := len(session.decisions.unbound) + len(session.decisions.bound)) and (
             same := self._lines[self._last].get("")
         ):
             return same.pop()  # the last turn has changed nothing, so its queue is still the first
@@ -62,23 +62,25 @@ class Turns:
             self._placed = placed
         for name, line in self._lines.items():
             if name not in keys:
-                keys[name] = session.queue_key(name) if any(line.values()) and not session.overused(name) else None
+                keys[name] = (
+                    session.orders.queue_key(name) if any(line.values()) and not session.votes.overused(name) else None
+                )
         open_queues = {name: key for name in self._lines if (key := keys[name]) is not None}
         if not open_queues:
             self._placed = -1
             return None
         if self._edition is Edition.SHIPPED:
             waiting = {n for q in open_queues for n, jobs in self._lines[q].items() if jobs}
-            namespace = min(waiting, key=lambda n: self._session.namespace_key(n, None))
+            namespace = min(waiting, key=lambda n: self._session.orders.namespace_key(n, None))
             having = [q for q in open_queues if self._lines[q].get(namespace)]
-            return self._lines[min(having, key=self._session.queue_key)][namespace].pop()
+            return self._lines[min(having, key=self._session.orders.queue_key)][namespace].pop()
         queue = self._last = min(open_queues, key=open_queues.__getitem__)
         del keys[queue]
         lines = self._lines[queue]
         names = [n for n, jobs in lines.items() if jobs]
         if len(names) == 1:
             return lines[names[0]].pop()
-        return lines[min(names, key=lambda n: self._session.namespace_key(n, queue))].pop()
+        return lines[min(names, key=lambda n: self._session.orders.namespace_key(n, queue))].pop()
 
 
 def tasks_in_order(session: Session, job: Job, status: TaskStatus = TaskStatus.PENDING) -> list[Task]:
@@ -86,5 +88,5 @@ def tasks_in_order(session: Session, job: Job, status: TaskStatus = TaskStatus.P
     tasks = [task for task in job.tasks.values() if task.status is status]
     if not tasks[1:]:
         return tasks
-    tasks.sort(key=session.task_key, reverse=True)
-    return list(session.ties.with_drawn_uids(job, tasks, session.task_rank)) if session.ties.choices else tasks
+    tasks.sort(key=session.orders.task_key, reverse=True)
+    return list(session.ties.with_drawn_uids(job, tasks, session.orders.task_rank)) if session.ties.choices else tasks

@@ -22,7 +22,9 @@ def starving_jobs(session: Session) -> list[Job]:
         job
         for job in session.jobs.values()
         if job.ready_task_num < len(job.tasks) or job.ready_task_num < job.min_available
-        if job.phase is not PodGroupPhase.PENDING and session.job_starving(job) and session.job_valid(job) is None
+        if job.phase is not PodGroupPhase.PENDING
+        and session.votes.job_starving(job)
+        and session.votes.job_valid(job) is None
     ]
 
 
@@ -69,9 +71,9 @@ def own_filter(session: Session, pod: InterPodConstraints) -> Filter:
 
 def candidate_nodes(session: Session, task: Task) -> list[NodeInfo]:
     """Return the nodes on which an eviction might help: those that are not UnschedulableAndUnresolvable."""
-    nodes = session.index.admitting(task, session.admits)
+    nodes = session.index.admitting(task, session.chooser.admits)
     pod = task.spec.neighbours
-    if session.pre_predicate(task) is not None:
+    if session.chooser.pre_predicate(task) is not None:
         affinity = own_filter(session, replace(pod, anti_affinity=(), spread=(), host_ports=()))
         keys = {rule.topology_key for rule in pod.spread}
         nodes = [each for each in nodes if keys <= each.node.labels.keys() and not affinity.why_not(each.node)]
@@ -92,7 +94,7 @@ def attempt_key(task: Task, *, has_rules: bool = True) -> Hashable:
 
 def commit_if_pipelined(session: Session, statement: Statement, job: Job) -> None:
     """Commit the evictions only if the job reaches its minimum once the victims are gone."""
-    if session.job_pipelined(job):
+    if session.votes.job_pipelined(job):
         statement.commit()
         session.note(StepKind.COMMIT, job)
     else:

@@ -158,7 +158,7 @@ class Capacity(Plugin):
         """Return the tasks that share a resource with the reclaimer and are borrowed, sparing guarantees."""
         left: dict[str, Amounts] = {}
         victims, wanted = [], set(reclaimer.dimensions)
-        for task in self.session.victims_in_order(candidates, reclaimer):
+        for task in self.session.orders.victims_in_order(candidates, reclaimer):
             attr = self.attrs[task.job.queue]
             allocated = left.setdefault(task.job.queue, dict(attr.allocated))
             if wanted.isdisjoint(task.dimensions) or not _keeps_guarantee(allocated, attr, task):

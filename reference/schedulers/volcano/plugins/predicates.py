@@ -1,6 +1,6 @@
 """predicates: node selector, required node affinity, taints and cordons.
 
-This plugin also enables ``Session.pre_predicate``: pod affinity, topology spread and host ports.
+This plugin also enables ``NodeChooser.pre_predicate``: pod affinity, topology spread and host ports.
 """
 
 from __future__ import annotations

@@ -9,8 +9,9 @@ from types import MappingProxyType
 
 from model.results.trace import NamedState, Value
 from reference.schedulers.volcano.api import Job, TaskSpec, TaskStatus
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.plugins.plugin import Key
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
 from reference.schedulers.volcano.ties import Ties
 from specs._support.walking import Call, Divergence

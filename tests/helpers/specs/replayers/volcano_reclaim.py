@@ -17,9 +17,10 @@ from model.language import Machine
 from model.results.trace import NamedState, Value
 from reference.cluster import Node, Resources
 from reference.schedulers.volcano.api import Job, JobSpec, PodGroupPhase, Queue, Task, TaskSpec, TaskStatus
+from reference.schedulers.volcano.events import EventName, Record
 from reference.schedulers.volcano.options import ALL_POINTS, Configuration, PluginOption, Point
 from reference.schedulers.volcano.plugins.plugin import Key
-from reference.schedulers.volcano.scheduler import EventName, Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
 from reference.schedulers.volcano.ties import Ties
 from specs._support.parameters import shown as as_text

@@ -14,8 +14,9 @@ from reference.cluster import Queue as ClusterQueue
 from reference.errors import InputError
 from reference.schedulers import schedule
 from reference.schedulers.volcano.api import JobSpec, PodGroupPhase, Queue, TaskSpec
+from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.options import Configuration, Edition, tiers
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
 from tests.helpers.reference.volcano_cases import picture
 

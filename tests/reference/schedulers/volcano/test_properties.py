@@ -89,10 +89,10 @@ def test_a_discarded_statement_leaves_no_trace(case: Case, data: st.DataObject) 
 def _orders(session: object) -> object:
     assert hasattr(session, "job_key")
     return (
-        [session.job_key(job) for job in session.jobs.values()],
-        [session.overused(q) for q in session.queues if _has_jobs(session, q)],
-        [session.queue_key(q) for q in session.queues if _has_jobs(session, q)],
-        [session.namespace_key(n, None) for n in ("ns0", "ns1")],
+        [session.orders.job_key(job) for job in session.jobs.values()],
+        [session.votes.overused(q) for q in session.queues if _has_jobs(session, q)],
+        [session.orders.queue_key(q) for q in session.queues if _has_jobs(session, q)],
+        [session.orders.namespace_key(n, None) for n in ("ns0", "ns1")],
     )
 
 

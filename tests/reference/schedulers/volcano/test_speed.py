@@ -8,7 +8,7 @@ import pytest
 
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.schedulers import schedule
-from reference.schedulers.volcano.session import Session
+from reference.schedulers.volcano.node_choice import NodeChooser
 from reference.validate import validate
 
 SHAPES = 5
@@ -35,14 +35,14 @@ def cluster(nodes: int, gangs: int) -> Cluster:
 def test_a_decision_looks_at_the_nodes_that_changed(nodes: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each shape looks at every node once; from then on a decision does not cost more with more nodes."""
     looks = 0
-    rank = Session.rank
+    rank = NodeChooser.rank
 
-    def counted(self: Session, task, node):  # type: ignore[no-untyped-def]
+    def counted(self: NodeChooser, task, node):  # type: ignore[no-untyped-def]
         nonlocal looks
         looks += 1
         return rank(self, task, node)
 
-    monkeypatch.setattr(Session, "rank", counted)
+    monkeypatch.setattr(NodeChooser, "rank", counted)
     made = cluster(nodes, 60)
     assert len(schedule(made, "volcano").placement.admitted) == 60
     assert looks <= SHAPES * nodes + 60 * 3 * (SHAPES + 1)
