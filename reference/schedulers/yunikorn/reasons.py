@@ -68,8 +68,8 @@ def _why_no_placeholder(core: PartitionState, app: TrackedApplication) -> Reason
         return why_no_quota(ask.task_group, shortage, core.nodes.system)
     return why_no_node(
         ask.task_group,
-        core.nodes.why_none(ask.resources, ask.constraints, ask.neighbours),
-        **core.nodes.scarcest(ask.resources, ask.constraints),
+        core.nodes.reasons.why_none(ask.resources, ask.constraints, ask.neighbours),
+        **core.nodes.reasons.scarcest(ask.resources, ask.constraints),
     )
 
 

@@ -35,14 +35,16 @@ OfLeaf = Callable[[PartitionState, QueueState], Result | None]
 def try_reserved(partition: PartitionState) -> Result | None:
     """Allocate an ask that has reserved a node."""
     epoch, queues = partition.epoch, partition.queues.values() if partition.node_reservations else ()
-    if not any(queue.untried_reserved or queue.reserved_epoch != epoch for queue in queues if queue.reserved):
+    if not any(
+        queue.backlog.untried_reserved or queue.backlog.reserved_epoch != epoch for queue in queues if queue.reserved
+    ):
         return None
     return _announced(partition, _first(partition, partition.root, reserved_allocation))
 
 
 def try_placeholder(partition: PartitionState) -> Result | None:
     """Start replacing a placeholder, and ask the shim to release it."""
-    if not (leaves := [queue for queue in partition.queues.values() if queue.replacing.apps]):
+    if not (leaves := [queue for queue in partition.queues.values() if queue.backlog.replacing.apps]):
         return None
     result = _first(partition, partition.root if leaves[1:] else leaves[0], _replacement)
     if result is not None and result.request.link is not None:
@@ -103,7 +105,7 @@ def _first(partition: PartitionState, queue: QueueState, of_leaf: OfLeaf) -> Res
     """Return the first result of any leaf, visiting children in sorted order."""
     if queue.is_leaf:
         return of_leaf(partition, queue)
-    for child in queue.sorted_children(partition.choices):
+    for child in queue.order.sorted_children(partition.choices):
         result = _first(partition, child, of_leaf) if child.children else of_leaf(partition, child)
         if result is not None:
             return result
@@ -115,32 +117,32 @@ def _first(partition: PartitionState, queue: QueueState, of_leaf: OfLeaf) -> Res
 
 def _allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
     # An application that was tried in vain is skipped until something is released.
-    if leaf.epoch != partition.epoch:
-        leaf.untried.become(leaf.waiting)
-        leaf.epoch = partition.epoch
-    if not leaf.untried.apps:
+    if leaf.backlog.epoch != partition.epoch:
+        leaf.backlog.untried.become(leaf.backlog.waiting)
+        leaf.backlog.epoch = partition.epoch
+    if not leaf.backlog.untried.apps:
         return None
     room, fair = leaf.head_room(), leaf.config.sort_policy is SortPolicy.FAIR
     preempts, has_limits = can_preempt(partition, leaf), partition.users.has_limits
     if not preempts and not has_limits and _no_ask_fits(leaf, room):
-        leaf.untried.clear()
+        leaf.backlog.untried.clear()
         return None
     has_gate = has_limits or leaf.limits.has_max_applications
-    apps = leaf.by_fairness(leaf.untried) if fair else leaf.untried.apps[:]
+    apps = leaf.order.by_fairness(leaf.backlog.untried) if fair else leaf.backlog.untried.apps[:]
     for at, app in enumerate(apps):
         if not has_gate or app.state is not ApplicationState.ACCEPTED or may_start(partition, app):
             result = _of_application(partition, app, room, user_room(partition, app) if has_limits else None, preempts)
             if result is not None:
                 for tried in apps[:at]:
-                    leaf.untried.discard(tried)
+                    leaf.backlog.untried.discard(tried)
                 return result
-    leaf.untried.clear()
+    leaf.backlog.untried.clear()
     return None
 
 
 def _no_ask_fits(leaf: QueueState, room: Resources | None) -> bool:
     """Return whether every pending ask exceeds the headroom. A backlog has few sizes."""
-    return room is not None and not any(size.fits_in_limit(room) for size in leaf.ask_sizes)
+    return room is not None and not any(size.fits_in_limit(room) for size in leaf.backlog.ask_sizes)
 
 
 def _of_application(
@@ -196,8 +198,8 @@ def _on_some_node(partition: PartitionState, app: Application, request: Request)
 
 
 def _replacement(partition: PartitionState, leaf: QueueState) -> Result | None:
-    apps = leaf.replacing
-    for app in leaf.by_fairness(apps) if leaf.config.sort_policy is SortPolicy.FAIR else list(apps):
+    apps = leaf.backlog.replacing
+    for app in leaf.order.by_fairness(apps) if leaf.config.sort_policy is SortPolicy.FAIR else list(apps):
         result = _of_placeholders(partition, app)
         if result is not None:
             return result

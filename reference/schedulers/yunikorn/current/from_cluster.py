@@ -97,7 +97,7 @@ class ClusterPartition(Partition):
     def add_first_nodes(self, last: ClusterPartition | None = None) -> None:
         """Add all nodes of the initial cluster, with their running pods, and the allocations that ``last`` has left."""
         if last:
-            self.nodes, self.on_node, self._shapes = last.nodes, last.on_node, last._shapes
+            self.nodes, self.on_node, self.shortcuts.shapes = last.nodes, last.on_node, last.shortcuts.shapes
             self._size, self._without_pod_limit = last._size, last._without_pod_limit
             self.nodes.restart()
         else:
@@ -134,8 +134,8 @@ class ClusterPartition(Partition):
             app.reservations.clear()
             for ask in app.waiting:
                 ask.start_again(self.now)
-                queue.count_asks(ask.resources, 1)
-            queue.index(app)
+                queue.backlog.count_asks(ask.resources, 1)
+            queue.backlog.update(app)
 
     def discard(self, app: Application) -> None:
         """Take an application that no later partition adopts out of the tables that it gives up."""

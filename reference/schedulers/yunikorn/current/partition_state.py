@@ -1,4 +1,13 @@
-"""The partition's state, and the updates that keep applications, nodes, queues and users consistent.
+"""The state of a YuniKorn partition, which is one cluster's nodes, queues and applications, and the updates to it.
+
+YuniKorn's *core* decides, and its *shim* talks to Kubernetes. The core knows a pod as a ``Request``: an *ask* while it
+waits, and an *allocation* once it has a node. A gang first holds its room with *placeholder* pods. A real pod that is
+to replace one is *parked* until the shim confirms that the placeholder is gone.
+
+One pod is counted in several places: on its node, in its application, in each queue up to the root, and for its user.
+The methods here keep those in step, so that the events (partition.py) and the cycle (cycle.py) need not. When a pod of
+2 GPUs ends, for example, ``drop`` takes those GPUs out of all four, and raises ``epoch`` so that the asks which have
+failed are tried again.
 
 Upstream leaks a pod or resources in a few cases, such as an application that ends while it holds allocations. Here the
 accounting stays correct, and each such place says so.
@@ -7,7 +16,7 @@ accounting stays correct, and each such place says so.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from reference.cluster import NOTHING, Resources, total
 from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS
@@ -56,44 +65,63 @@ class PartitionOptions:
     resource_weights: tuple[tuple[str, int], ...] = DEFAULT_WEIGHTS
 
 
+@dataclass(slots=True)
+class Shortcuts:
+    """What cycles remember so as not to repeat work."""
+
+    shapes: dict[object, int] = field(default_factory=dict)
+    """Numbers the *shapes* of asks. Asks of one shape have the same size and constraints, so the same nodes fit."""
+    refused: dict[int, tuple[Request, str, set[Application]]] = field(default_factory=dict)
+    """By shape: an ask whose predicates refused the best node to reserve, that node, and the applications."""
+    failed_preemptions: dict[object, tuple[object, Obstacle]] = field(default_factory=dict)
+    """For each kind of attempt, the state in which it last failed, and why."""
+    victim_searches: dict[object, object] = field(default_factory=dict)
+    """Every change of an allocation or of the configuration clears them."""
+
+
 class PartitionState:
-    """The state, and the updates that several events share. ``now`` is the virtual clock in milliseconds."""
+    """The state, and the updates that several events share."""
 
     def __init__(self, queues: Iterable[QueueConfig], options: PartitionOptions | None = None) -> None:
         self.options = options or PartitionOptions()
         self.now = 0
+        """The virtual clock, in milliseconds."""
+        self.outbox: list[Message] = []
+        """The undelivered messages for the shim."""
+
+        # Queues, users and applications
         self.queues = build(queues)
+        self.users = UserGroupManager()
+        self.configure_limits()
+        self.applications: dict[str, Application] = {}
+        self._terminated: list[Application] = []
+        """Applications that have completed or failed, until ``settle`` removes them."""
+        self.ended: list[Application] = []
+        """Applications that have left their queue. Their IDs may be reused."""
+        self._arrivals = serial_numbers()
+
+        # Nodes
         self.nodes = Nodes((), self.options.node_order, weights=self.options.resource_weights)
         self.on_node: dict[str, dict[RequestId, Request]] = {}
         """By node, its allocations and the real pods parked there whose placeholder is elsewhere."""
         self.node_reservations: dict[str, dict[RequestId, Request]] = {}
+        """By node, the asks that keep others off it while they wait for room."""
+
+        # Progress
+        self.epoch = 0
+        """Grows with every change that may help an ask that has failed. Until then, cycles skip that ask."""
         self.reservations_made = 0
         self.preemptions = 0
+        self.shortcuts = Shortcuts()
+
+        # What a caller may set to steer or watch a run
+        self.predicates: Predicates | None = None
         self.max_preemptions: int | None = None
         """After this many asks have evicted pods, no other does."""
-        self.refused: dict[int, tuple[Request, str, set[Application]]] = {}
-        """By shape: an ask whose predicates refused the best node to reserve, that node, and the applications."""
-        self.failed_preemptions: dict[object, tuple[object, Obstacle]] = {}
-        """The last failure of each kind of attempt, with the state in which it failed."""
-        self.until_pods_change: dict[object, object] = {}
-        """The searches for victims. Every change of an allocation or of the configuration clears them."""
         self.choices: Choices | None = None
         """They break the ties between victims. Without them, the pod that the core has seen last goes first."""
         self.on_refusal: Callable[[Request], None] | None = None
         """An observer of the asks that a cycle finds no node or no quota for."""
-        self._shapes: dict[object, int] = {}
-        self.users = UserGroupManager()
-        self.configure_limits()
-        self.applications: dict[str, Application] = {}
-        self.ended: list[Application] = []
-        """Applications that have left their queue. Their IDs may be reused."""
-        self.outbox: list[Message] = []
-        """The undelivered messages for the shim."""
-        self.epoch = 0
-        """Grows with every change that may help an ask that has failed."""
-        self.predicates: Predicates | None = None
-        self._arrivals = serial_numbers()
-        self._terminated: list[Application] = []
 
     # --- queries ---
 
@@ -129,9 +157,9 @@ class PartitionState:
 
     def ask_for(self, requests: Iterable[Request], type_: TerminationType, why: str) -> None:
         """Ask the shim to release ``requests``, if there are any, in one message."""
-        releases = tuple(AllocationRelease(r.application, r.key, type_, why) for r in requests)
+        releases = tuple(AllocationRelease(request.application, request.key, type_, why) for request in requests)
         if releases:
-            self.until_pods_change.clear()
+            self.shortcuts.victim_searches.clear()
             self.tell(AllocationResponse(released=releases))
 
     def evict(self, victims: list[Request], ask: Request) -> None:
@@ -147,10 +175,12 @@ class PartitionState:
     # --- states ---
 
     def handle(self, app: Application, event: ApplicationEvent, why: str = "") -> bool:
-        """HandleApplicationEvent. Return False and change nothing if the table has no such transition."""
+        """Move ``app`` to its next state. Return False and change nothing if ``TRANSITIONS`` has none."""
         old, new = app.state, TRANSITIONS.get((app.state, event))
-        if new is None or new is old:
-            return new is not None
+        if new is None:
+            return False
+        if new is old:
+            return True
         app.state_timer = None
         if old is ApplicationState.RUNNING:
             app.queue.stop_running()
@@ -199,7 +229,7 @@ class PartitionState:
     # --- asks ---
 
     def new_request(self, app: Application, request: Request) -> None:
-        """Register a request. A placeholder counts in its group, and an older creation time ages the application."""
+        """Register a request. A placeholder counts in its group, and an application is as old as its oldest pod."""
         app.requests[request.key] = request
         app.submitted = min(app.submitted, request.created)
         if request.placeholder:
@@ -208,23 +238,23 @@ class PartitionState:
     def make_pending(self, app: Application, request: Request, *equal: Request) -> None:
         """Add ``request`` to the pending asks, and others that differ only in their keys."""
         key = (request.resources, request.required_node, request.constraints, request.neighbours)
-        shape = self._shapes.setdefault(key, len(self._shapes))
-        for each in (request, *equal):
-            each.shape = shape
-            app.add_waiting(each)
+        shape = self.shortcuts.shapes.setdefault(key, len(self.shortcuts.shapes))
+        for ask in (request, *equal):
+            ask.shape = shape
+            app.add_waiting(ask)
         size = request.resources * (1 + len(equal)) if equal else request.resources
         app.pending = app.pending + size
         app.queue.change_pending(size)
-        app.queue.count_asks(request.resources, 1 + len(equal))
-        app.queue.index(app)
+        app.queue.backlog.count_asks(request.resources, 1 + len(equal))
+        app.queue.backlog.update(app)
 
     def stop_pending(self, app: Application, request: Request) -> None:
         """Remove ``request`` from the pending asks."""
         app.remove_waiting(request)
         app.pending = app.pending - request.resources
         app.queue.change_pending(request.resources, -1)
-        app.queue.count_asks(request.resources, -1)
-        app.queue.index(app)
+        app.queue.backlog.count_asks(request.resources, -1)
+        app.queue.backlog.update(app)
 
     def forget_ask(self, app: Application, key: str) -> None:
         """Remove an ask, pending or allocated, and its reservation."""
@@ -246,7 +276,7 @@ class PartitionState:
             return
         self.unreserve(app, request.key)
         self.nodes.reserve(node)
-        app.queue.untried_reserved.add(app)
+        app.queue.backlog.untried_reserved.add(app)
         app.reservations[request.key] = node
         self.node_reservations.setdefault(node, {})[request.id] = request
         app.queue.reserved[app.id] = app.queue.reserved.get(app.id, 0) + 1
@@ -258,24 +288,24 @@ class PartitionState:
         node = app.reservations.pop(key, None)
         if node is None:
             return
-        kept = self.node_reservations[node]
-        del kept[app.id, key]
-        if not kept:
+        on_node = self.node_reservations[node]
+        del on_node[app.id, key]
+        if not on_node:
             del self.node_reservations[node]
             self.nodes.unreserve(node)
-        left = app.queue.reserved[app.id] - 1
-        if left:
-            app.queue.reserved[app.id] = left
+        remaining = app.queue.reserved[app.id] - 1
+        if remaining:
+            app.queue.reserved[app.id] = remaining
         else:
             del app.queue.reserved[app.id]
-            app.queue.untried_reserved.discard(app)
+            app.queue.backlog.untried_reserved.discard(app)
         self.epoch += 1
 
     # --- allocations ---
 
     def put_on(self, node: str, request: Request) -> None:
         """Put ``request`` on ``node``, even without room."""
-        self.until_pods_change.clear()
+        self.shortcuts.victim_searches.clear()
         request.node = node
         self.on_node[node][request.id] = request
         if self.nodes.take(node, request.resources, request.neighbours, request.id):
@@ -283,7 +313,7 @@ class PartitionState:
 
     def take_off(self, request: Request) -> None:
         """Take ``request`` off its node, if both are still there."""
-        self.until_pods_change.clear()
+        self.shortcuts.victim_searches.clear()
         if self.on_node.get(request.node, {}).pop(request.id, None) is not None:
             self.nodes.give(request.node, request.resources, request.neighbours, request.id)
             self.epoch += 1
@@ -300,7 +330,7 @@ class PartitionState:
 
     def hold(self, app: Application, request: Request) -> None:
         """Add an allocation to its application and user. The caller updates the node and queues."""
-        self.until_pods_change.clear()
+        self.shortcuts.victim_searches.clear()
         self.add_usage(app, request.resources)
         if request.placeholder:
             app.allocated_placeholder = app.allocated_placeholder + request.resources
@@ -309,7 +339,7 @@ class PartitionState:
         app.submitted = min(app.submitted, request.created)
         app.allocations[request.key] = request
         app.queue.hosts.setdefault(request.priority, set()).add(request.node)
-        app.queue.index(app)
+        app.queue.backlog.update(app)
 
     def drop(self, app: Application, request: Request, ended: bool) -> None:
         """Remove an allocation everywhere. A real pod that is parked behind it becomes pending again."""
@@ -318,7 +348,7 @@ class PartitionState:
         self.drop_usage(app, request.resources, ended)
         app.allocations.pop(request.key, None)
         self.give_back(app, request)
-        app.queue.index(app)
+        app.queue.backlog.update(app)
 
     def drop_sums(self, app: Application, request: Request) -> None:
         """Deduct an allocation from its application's totals."""
@@ -329,7 +359,7 @@ class PartitionState:
 
     def give_back(self, app: Application, request: Request) -> None:
         """Return an allocation's resources to its node and queues."""
-        self.until_pods_change.clear()
+        self.shortcuts.victim_searches.clear()
         self.take_off(request)
         app.queue.decrease(request.resources)
         if request.preempted:
@@ -355,7 +385,8 @@ class PartitionState:
     def swap(self, placeholder: Request, real: Request) -> None:
         """Replace ``placeholder`` with ``real`` on its node."""
         is_same = placeholder.resources == real.resources and placeholder.neighbours == real.neighbours
-        if is_same and not self.nodes.around.nodes[real.node].devices:  # cards know their pods by name
+        # With an equal pod the node's amounts stay as they are, and so do all caches.
+        if is_same and not self.nodes.around.nodes[real.node].devices:  # a shared GPU knows its pods by name
             here = self.on_node[real.node]
             del here[placeholder.id]
             here[real.id] = real
@@ -377,7 +408,7 @@ class PartitionState:
             app.allocated_placeholder = app.allocated_placeholder + delta
         else:
             app.allocated = app.allocated + delta
-        app.queue.index(app)
+        app.queue.backlog.update(app)
 
     # --- configuration ---
 
@@ -392,8 +423,8 @@ class PartitionState:
         """Change fields of a queue's configuration. Raises KeyError for an unknown queue."""
         state = self.queues[queue]
         state.config = replace(state.config, **changes)  # type: ignore[arg-type]  # fields of QueueConfig
-        self.until_pods_change.clear()
-        for each in self.queues.values():
-            each.reconfigure()
+        self.shortcuts.victim_searches.clear()
+        for queue_state in self.queues.values():
+            queue_state.reconfigure()
         self.configure_limits()
         self.epoch += 1

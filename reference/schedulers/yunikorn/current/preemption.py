@@ -1,32 +1,49 @@
-"""Queue preemption: an ask of a queue below its guarantee evicts pods of queues above theirs.
+"""Queue preemption: a waiting pod (an *ask*) of a queue below its guarantee evicts pods of queues above theirs.
 
-Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go, predicates.go and queue.go
-(FindEligiblePreemptionVictims). Gangs get no special treatment: each placeholder preempts for itself, at most once,
-and any member of a running gang can be a victim.
+An ask tries once it has waited for its queue's preemption delay, and then every 15 seconds. An attempt has these steps:
+
+1. Check that the asking queue stays within its guarantee (guarantees.py).
+2. On each node, take candidates (victims.py) until the ask fits there. That is the node's *plan*.
+3. Choose the plan that spares important pods best, and then the one with the fewest victims.
+4. Add victims if the queues need more quota, evict as many as upstream does, and reserve the node for the ask.
+
+For example, root.a and root.b are each guaranteed 4 of 8 GPUs, and root.b uses all 8 with pods of one GPU. An ask for
+one GPU in root.a evicts one of them. The fifth such ask fails in step 1.
+
+Gangs get no special treatment: each placeholder preempts for itself, at most once, and any member of a running gang can
+be a victim. Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go and predicates.go.
 """
 
 from __future__ import annotations
 
-import itertools
-import math
-import operator
-from collections.abc import Hashable, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from functools import cached_property, reduce
+from functools import cached_property
 from typing import Final, cast
 
 from reference.cluster import NOTHING, Resources
-from reference.cluster.settings.yunikorn import PreemptionPolicy
-from reference.framework.choices import Choices
 from reference.schedulers.yunikorn.current.application import Obstacle, Request
+from reference.schedulers.yunikorn.current.guarantees import Guarantees
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_TIMEOUT_MS, cancel_if_stale
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import passes
+from reference.schedulers.yunikorn.current.victims import candidates_for
 
 RETRY_MS: Final = 15_000
-_ORIGINATOR, _OPTED_OUT, _NO_VICTIMS = 1, 2, 4
+"""The time between two attempts of one ask, as upstream."""
+
+# The penalties of a plan, as bits. Each is worse than all before it together, as in upstream's scores.
+_ORIGINATOR: Final = 1
+"""A victim is the first pod of its application."""
+_OPTED_OUT: Final = 2
+"""A victim has asked not to be preempted."""
+_NO_VICTIMS: Final = 4
+"""The node has room already, but no candidate whose eviction would free quota."""
+_WORST_COST: Final = (_NO_VICTIMS + 1, 0)
+_LEAST_COST: Final = (0, 1)
+"""A cost is the penalty and the number of victims."""
 
 
 def can_preempt(partition: PartitionState, leaf: QueueState) -> bool:
@@ -41,11 +58,15 @@ def next_attempt(leaf: QueueState, ask: Request, earliest: int) -> int | None:
     if ask.preemption_checked is None:
         return max(earliest, ask.created + leaf.config.preemption_delay_ms)
     # The virtual clock skips the attempts that would fail like the last one, but they keep their period.
-    return max(earliest + (ask.preemption_checked - earliest) % RETRY_MS, ask.preemption_checked + RETRY_MS)
+    until_next_period = (ask.preemption_checked - earliest) % RETRY_MS
+    return max(earliest + until_next_period, ask.preemption_checked + RETRY_MS)
 
 
 def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, nodes_tried: bool) -> Result | None:
-    """Evict victims for ``ask`` if an attempt is due. The result reserves the node for it."""
+    """Evict victims for ``ask`` if an attempt is due. The result reserves the node for it.
+
+    ``nodes_tried`` says that the ask has just found no node. Otherwise it lacks quota, and a node may have room.
+    """
     if next_attempt(leaf, ask, partition.now) != partition.now:
         return None
     ask.preemption_checked = partition.now
@@ -57,12 +78,16 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
             ask.obstacle = Obstacle.GUARANTEE_USED  # no victim changes a leaf's own guarantee
             return None
     own_node = partition.applications[ask.application].reservations.get(ask.key)
-    key, state = (leaf, ask.shape, ask.priority, own_node), (partition.epoch, partition.nodes.changes)
-    known = partition.failed_preemptions.get(key)
-    plan = known[1] if known and known[0] == state else _search(partition, leaf, ask).plan(ask, nodes_tried)
+    attempt = (leaf, ask.shape, ask.priority, own_node)
+    state = (partition.epoch, partition.nodes.changes)
+    failed_in, obstacle = partition.shortcuts.failed_preemptions.get(attempt, (None, None))
+    if obstacle is not None and failed_in == state:  # an equal ask has failed, and nothing has changed since
+        ask.obstacle = obstacle
+        return None
+    plan = _search_for(partition, leaf, ask).plan(ask, nodes_tried)
     if isinstance(plan, Obstacle):
         ask.obstacle = plan
-        partition.failed_preemptions[key] = state, plan
+        partition.shortcuts.failed_preemptions[attempt] = state, plan
         return None
     partition.evict(plan.victims, ask)
     return Result(ResultType.RESERVED, ask, plan.node)
@@ -70,180 +95,34 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
 
 @dataclass(slots=True, unsafe_hash=True)
 class _Plan:
+    """The pods to evict so that the ask can run on ``node``."""
+
     node: str
     victims: list[Request]
     penalty: int = 0
 
 
-class _Guarantees:
-    """The unused guarantees of the queues after hypothetical moves, as seen from the leaf that asks."""
-
-    def __init__(self, asking: QueueState) -> None:
-        self._asking = asking
-        self._moved: dict[QueueState, dict[str, int]] = {}
-        self._known: dict[QueueState, dict[str, int]] = {}
-        self.has_moves = False
-
-    def move(self, leaf: QueueState, resources: Resources, sign: int) -> None:
-        self._known, self.has_moves = {}, True
-        for queue in leaf.path():
-            if own := self._moved.get(queue) or queue.unused_guarantee():
-                own = self._moved[queue] = own.copy()
-                for name, amount in resources.items():
-                    if name in own:
-                        own[name] -= sign * amount
-
-    def remaining(self, queue: QueueState) -> dict[str, int]:
-        """Return guaranteed minus used by resource. It is empty if no guarantee applies."""
-        if (found := self._known.get(queue)) is None:
-            found = self._known[queue] = self._remaining(queue)
-        return found
-
-    def _remaining(self, queue: QueueState) -> dict[str, int]:
-        own, asking = self._moved.get(queue) or queue.unused_guarantee(), self._asking.config
-        # Upstream tests for an ancestor by string prefix, so root.a loses its guarantee against root.ab too.
-        if own and queue is not self._asking and asking.name.startswith(queue.config.name) and asking.guaranteed:
-            return {}
-        above = self.remaining(queue.parent) if queue.parent else {}
-        if not own or not above:
-            return own or above
-        if queue is self._asking:
-            return above | own
-        return above | {name: min(amount, above.get(name, amount)) for name, amount in own.items()}
-
-    def has_excess(self, leaf: QueueState) -> bool:
-        """Return whether ``remaining`` of another leaf is empty or has an amount below 0, before any move."""
-        is_protected, asking = False, self._asking.config
-        for queue in leaf.path():
-            if own := queue.unused_guarantee():
-                if asking.name.startswith(queue.config.name) and asking.guaranteed:
-                    break
-                if min(own.values()) < 0:
-                    return True
-                is_protected = True
-        return not is_protected
-
-    def is_exceeded(self, queue: QueueState, ask: Resources) -> bool:
-        """Return whether ``queue`` has no guarantee, or exceeds it in a resource of ``ask``."""
-        left = self.remaining(queue)
-        for name, amount in left.items():
-            if amount < 0 and name in ask:
-                return True
-        return not left
-
-    def covers(self, resources: Resources) -> bool:
-        """Return whether the asking leaf stays within its guarantee with ``resources`` more."""
-        left = self.remaining(self._asking)
-        for name, amount in resources.items():  # noqa: SIM110  # a hot path
-            if amount > left.get(name, amount):
-                return False
-        return True
-
-
-def _search(partition: PartitionState, leaf: QueueState, ask: Request) -> _Search:
-    searches = cast(dict[object, _Search], partition.until_pods_change)
-    if (key := (leaf, ask.priority, ask.resources)) not in searches:
-        searches[key] = _Search(partition, leaf, ask)
+def _search_for(partition: PartitionState, leaf: QueueState, ask: Request) -> _VictimSearch:
+    searches = cast(dict[object, _VictimSearch], partition.shortcuts.victim_searches)
+    key = (leaf, ask.priority, ask.resources)
+    if key not in searches:
+        searches[key] = _VictimSearch(partition, leaf, ask)
     return searches[key]
 
 
-def _candidates(partition: PartitionState, leaf: QueueState, ask: Request) -> _Candidates:
-    """The search stays below the first fence or full queue above the ask."""
-    for fence in leaf.path():
-        if fence.parent is None:
-            break
-        projected = fence.allocated + ask.resources
-        full = not projected.fits_in_limit(fence.max_set() or NOTHING)
-        full = full or not projected.fits_in_limit(partition.root.config.maximum or NOTHING)
-        if full or fence.config.preemption_policy is PreemptionPolicy.FENCE:
-            break
-    known = cast(dict[object, _Candidates], partition.until_pods_change)
-    if (key := (leaf, ask.priority, fence, names := frozenset(ask.resources))) not in known:
-        known[key] = _Candidates(partition, leaf, ask.priority, fence, names)
-    return known[key]
-
-
-class _Candidates:
-    """The pods below ``fence`` that an ask of this leaf and priority may evict, if they hold one of ``names``."""
-
-    def __init__(
-        self, partition: PartitionState, leaf: QueueState, priority: int, fence: QueueState, names: frozenset[str]
-    ) -> None:
-        self._partition, self._leaf, self._fence, self._names = partition, leaf, fence, names
-        self._priorities: dict[QueueState, int] = {}
-        for queue in leaf.path():
-            priority = self._priorities[queue] = queue.shifted(priority)
-        self.unmoved = _Guarantees(leaf)
-        self._on_node: dict[str, list[Request]] = {}
-
-    def __iter__(self) -> Iterator[Request]:
-        for leaf, ceiling in self._ceilings.items():
-            for app in leaf.applications.values():
-                for pod in app.allocations.values():
-                    if pod.priority <= ceiling and self._is_free(pod):
-                        yield pod
-
-    @cached_property
-    def exist(self) -> bool:
-        return any(self)
-
-    @cached_property
-    def hosts(self) -> set[str]:
-        """The nodes that may have one."""
-        found: set[str] = set()
-        for leaf, ceiling in self._ceilings.items():
-            found.update(*(nodes for priority, nodes in leaf.hosts.items() if priority <= ceiling))
-        return found
-
-    @cached_property
-    def in_order(self) -> list[Request]:
-        return sorted(self, key=_victim_order)
-
-    def on(self, node: str) -> list[Request]:
-        """Return those on a node, in order."""
-        if (found := self._on_node.get(node)) is None:
-            apps, ceilings, pods = self._partition.applications, self._ceilings, self._partition.on_node[node].values()
-            below = [pod for pod in pods if pod.priority <= ceilings.get(apps[pod.application].queue, -math.inf)]
-            found = below and sorted(filter(self._is_free, below), key=_victim_order)
-            if self._partition.choices:
-                found = list(_with_ties_drawn(found, self._partition.choices, self._partition.max_preemptions))
-            self._on_node[node] = found
-        return found
-
-    def _is_free(self, pod: Request) -> bool:
-        is_taken = pod.required_node or pod.released or pod.preempted or pod.link
-        return not is_taken and not self._names.isdisjoint(pod.resources)
-
-    @cached_property
-    def _ceilings(self) -> dict[QueueState, float]:
-        return dict(self._victim_leaves(self._fence, self._priorities[self._fence], fenced=False))
-
-    def _victim_leaves(self, queue: QueueState, priority: int, fenced: bool) -> Iterator[tuple[QueueState, float]]:
-        """Yield each leaf that may lose pods, with the highest priority of a victim there."""
-        if queue.hosts and queue is not self._leaf and (fenced or min(queue.hosts) <= priority):
-            if queue.config.preemption_policy is not PreemptionPolicy.DISABLED and self.unmoved.has_excess(queue):
-                yield queue, math.inf if fenced else priority
-        for child in queue.children:
-            if not (child.children or child.hosts) or child.allocated.is_zero():
-                continue
-            if child in self._priorities:
-                yield from self._victim_leaves(child, self._priorities[child], fenced)
-            elif not child.config.priority_fence:
-                yield from self._victim_leaves(child, priority - child.config.priority_offset, fenced)
-            elif child.config.priority_offset <= priority:
-                yield from self._victim_leaves(child, priority, fenced=True)
-
-
-class _Search:
+class _VictimSearch:
     """The attempts of equal asks. Its results hold until a pod changes, whatever nodes are reserved."""
 
     def __init__(self, partition: PartitionState, leaf: QueueState, ask: Request) -> None:
         self._partition, self._leaf, self._wanted = partition, leaf, ask.resources
-        self._candidates = _candidates(partition, leaf, ask)
+        self._candidates = candidates_for(partition, leaf, ask)
         self._plans: dict[str, _Plan | None] = {}
+        """By node, a cache of ``_plan_on``."""
         self._failures: dict[str, Obstacle] = {}
+        """By node, why its plan could not be completed."""
 
     def plan(self, ask: Request, nodes_tried: bool) -> _Plan | Obstacle:
+        """Return the node and the victims, or why there are none."""
         if not self._is_within_guarantee:
             return Obstacle.GUARANTEE_USED
         if self._partition.now > RESERVATION_TIMEOUT_MS:
@@ -260,6 +139,7 @@ class _Search:
         return found
 
     def _completed(self, best: _Plan) -> _Plan | Obstacle:
+        """Step 4: add the victims for quota, and cut the list where upstream finds that enough is freed."""
         additional = self._additional_victims(best.victims)
         if additional is None:
             return Obstacle.GUARANTEE_USED
@@ -282,7 +162,7 @@ class _Search:
         """A guarantee inherited from a parent may be freed by victims below that parent."""
         if self._candidates.unmoved.covers(self._wanted):
             return True
-        guarantees = _Guarantees(self._leaf)
+        guarantees = Guarantees(self._leaf)
         if self._leaf.config.guaranteed:
             return False
         for victim in self._candidates:
@@ -293,54 +173,63 @@ class _Search:
 
     def _best_node(self, ask: Request, nodes_tried: bool) -> _Plan | None:
         """Return the plan with the least penalty, then with the fewest victims, then of the first node by name."""
-        partition, plans, kept = self._partition, self._plans, self._partition.node_reservations
-        own = partition.applications[ask.application].reservations.get(ask.key)
+        partition, reserved = self._partition, self._partition.node_reservations
+        own_node = partition.applications[ask.application].reservations.get(ask.key)
         usable = partition.nodes.admitting(ask.resources, ask.constraints)
-        best, to_beat = None, (_NO_VICTIMS + 1, 0)
-        if not nodes_tried:
+        best, best_cost = None, _WORST_COST
+        if not nodes_tried:  # it lacks only quota, so a node with room needs no victim of its own
             for node in usable:
-                if (node not in kept or node == own) and not partition.nodes.lacking(node, ask.resources):
-                    if self._candidates.on(node):
-                        if passes(partition, ask, node):
-                            return _Plan(node, [])
-                    elif best is None and passes(partition, ask, node):
-                        best, to_beat = _Plan(node, [], _NO_VICTIMS), (_NO_VICTIMS, 0)
-        for node in filter(self._candidates.hosts.__contains__, usable):
-            if (node in kept and node != own) or not (candidates := self._candidates.on(node)):
+                if (node in reserved and node != own_node) or partition.nodes.lacking(node, ask.resources):
+                    continue
+                if self._candidates.on(node):
+                    if passes(partition, ask, node):
+                        return _Plan(node, victims=[])
+                elif best is None and passes(partition, ask, node):
+                    best, best_cost = _Plan(node, victims=[], penalty=_NO_VICTIMS), (_NO_VICTIMS, 0)
+        hosts = self._candidates.hosts
+        for node in usable:
+            if node not in hosts or (node in reserved and node != own_node):
                 continue
-            if (_penalty(candidates[0]), 1) >= to_beat:  # no plan on this node costs less
+            candidates = self._candidates.on(node)
+            if not candidates or (_penalty(candidates[0]), 1) >= best_cost:  # no plan on this node costs less
                 continue
-            plan = plans[node] if node in plans else plans.setdefault(node, self._plan_on(node, candidates))
-            if plan and (plan.penalty, len(plan.victims)) < to_beat and passes(partition, ask, node):
-                best, to_beat = plan, (plan.penalty, len(plan.victims))
-                if to_beat == (0, 1):
+            if node not in self._plans:
+                self._plans[node] = self._plan_on(node, candidates)
+            plan = self._plans[node]
+            if plan and (plan.penalty, len(plan.victims)) < best_cost and passes(partition, ask, node):
+                best, best_cost = plan, (plan.penalty, len(plan.victims))
+                if best_cost == _LEAST_COST:
                     break
         return best
 
     def _plan_on(self, node: str, candidates: list[Request]) -> _Plan | None:
+        """Take those of the node's candidates that hold something that the ask lacks there, until it fits."""
         lacking = self._partition.nodes.lacking(node, self._wanted)
-        for name, short in lacking.items():
-            if sum([pod.resources.amount(name) for pod in candidates]) < short:
-                return None
         if not lacking:
             return None
-        guarantees, victims = _Guarantees(self._leaf), []
+        for name, amount in lacking.items():
+            if sum([pod.resources.amount(name) for pod in candidates]) < amount:
+                return None
+        guarantees, victims = Guarantees(self._leaf), []
         for victim in self._affordable(candidates, guarantees):
-            if any(map(victim.resources.amount, lacking)):
+            held = victim.resources.amount
+            if any(map(held, lacking)):
                 victims.append(victim)
-                lacking = {
-                    n: rest for n, amount in lacking.items() if (rest := amount - victim.resources.amount(n)) > 0
-                }
+                lacking = {name: amount - held(name) for name, amount in lacking.items() if amount > held(name)}
                 if not lacking:
                     # Upstream scores the first candidates, whether or not they are the victims.
-                    return _Plan(node, victims, reduce(operator.or_, map(_penalty, candidates[: len(victims)])))
+                    penalty = 0
+                    for pod in candidates[: len(victims)]:
+                        penalty |= _penalty(pod)
+                    return _Plan(node, victims, penalty)
                 self._transfer(victim, guarantees)
         return None
 
-    def _affordable(self, candidates: Iterable[Request], guarantees: _Guarantees) -> Iterator[Request]:
+    def _affordable(self, candidates: Iterable[Request], guarantees: Guarantees) -> Iterator[Request]:
         """Yield the candidates of queues above their guarantee, until one is too large for the asking queue's."""
         for victim in candidates:
-            queue, now = self._queue_of(victim), guarantees if guarantees.has_moves else self._candidates.unmoved
+            queue = self._queue_of(victim)
+            now = guarantees if guarantees.has_moves else self._candidates.unmoved  # equal, but with a filled cache
             if now.is_exceeded(queue, self._wanted):
                 if self._leaf.config.guaranteed:  # then no other queue counts for it
                     covered = now.covers(victim.resources)
@@ -352,55 +241,45 @@ class _Search:
                     return
                 yield victim
 
-    def _transfer(self, victim: Request, guarantees: _Guarantees) -> None:
+    def _transfer(self, victim: Request, guarantees: Guarantees) -> None:
+        """Suppose that the victim's resources pass to the asking queue."""
         guarantees.move(self._queue_of(victim), victim.resources, -1)
         guarantees.move(self._leaf, victim.resources, 1)
 
     def _additional_victims(self, chosen: list[Request]) -> list[Request] | None:
         """Return victims on any node that free quota, or None if the asking queue ends above its guarantee."""
-        guarantees, ask, freed = _Guarantees(self._leaf), self._wanted, NOTHING
+        guarantees, wanted = Guarantees(self._leaf), self._wanted
+        freed = NOTHING
         for victim in chosen:
             guarantees.move(self._queue_of(victim), victim.resources, -1)
             freed += victim.resources
-        # If the queue starts within its guarantee it also ends so, and only victims that ``plan`` takes matter.
-        is_safe = not guarantees.is_exceeded(self._leaf, ask)
-        nearby = {*self._candidates.on(chosen[0].node)} if chosen else None
-        if is_safe and (not _falls_short(freed, ask) or nearby == {*chosen}):
+        # If the queue starts within its guarantee it also ends so, and only victims that ``_completed`` takes matter.
+        starts_within = not guarantees.is_exceeded(self._leaf, wanted)
+        on_same_node = {*self._candidates.on(chosen[0].node)} if chosen else None
+        if starts_within and (not _falls_short(freed, wanted) or on_same_node == {*chosen}):
             return []
         guaranteed = guarantees.remaining(self._leaf)
+        others = (pod for pod in self._candidates.in_order if pod not in chosen)
         victims = []
-        for victim in self._affordable((pod for pod in self._candidates.in_order if pod not in chosen), guarantees):
+        for victim in self._affordable(others, guarantees):
             if any(map(victim.resources.amount, guaranteed)):
                 self._transfer(victim, guarantees)
                 victims.append(victim)
-                if nearby is None or victim in nearby:
+                if on_same_node is None or victim in on_same_node:
                     freed += victim.resources
-                    if is_safe and not _falls_short(freed, ask):
+                    if starts_within and not _falls_short(freed, wanted):
                         break
-        return None if victims and guarantees.is_exceeded(self._leaf, ask) else victims
+        return None if victims and guarantees.is_exceeded(self._leaf, wanted) else victims
 
 
 def _penalty(pod: Request) -> int:
     return (_ORIGINATOR if pod.originator else 0) | (0 if pod.preemptable else _OPTED_OUT)
 
 
-def _victim_order(pod: Request) -> tuple[bool, bool, int, int]:
-    return not pod.preemptable, pod.originator, -pod.created, -pod.arrival
-
-
-def _with_ties_drawn(ordered: list[Request], choices: Choices, limit: int | None) -> Iterator[Request]:
-    """Creation times have whole seconds, and pods of the same age come in the order of a Go map."""
-    for _, equals in itertools.groupby(ordered, lambda pod: _victim_order(pod)[:-1]):
-        tied = list(equals)
-        while tied:
-            kinds: dict[Hashable, int] = {}
-            for position, pod in enumerate(tied):
-                kinds.setdefault((pod.application, pod.task_group, pod.resources), position)
-            question = limit, tuple(pod.key for pod in tied)  # a repeated run with a limit reuses keys for other pods
-            yield tied.pop(choices.break_tie(list(kinds.values()), question))
-
-
 def _falls_short(freed: Mapping[str, int], ask: Resources) -> bool:
-    """Upstream stops once the victims exceed the ask in any resource. As ``pods`` is one, it takes two at most."""
+    """Return whether upstream wants more victims. It stops once they match the ask, or exceed it in any resource.
+
+    Every pod counts as 1 of the resource ``pods``, so that is after two victims at most.
+    """
     gaps = [amount - freed[name] for name, amount in ask.items() if name in freed]
     return not gaps or (min(gaps) >= 0 and max(gaps) > 0)

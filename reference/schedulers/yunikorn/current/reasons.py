@@ -40,10 +40,10 @@ def _why_no_room(partition: PartitionState, app: Application, ask: Request, grou
     *queues, root = app.queue.path()
     if quota := _why_no_quota(partition, app, ask, group, queues):
         return quota
-    nodes = partition.nodes.why_none(ask.resources, ask.constraints, ask.neighbours)
+    nodes = partition.nodes.reasons.why_none(ask.resources, ask.constraints, ask.neighbours)
     # The root's maximum is the sum of the nodes, so the nodes give the better reason.
     if None not in nodes:
-        return why_no_node(group, nodes, **partition.nodes.scarcest(ask.resources, ask.constraints))
+        return why_no_node(group, nodes, **partition.nodes.reasons.scarcest(ask.resources, ask.constraints))
     if quota := _why_no_quota(partition, app, ask, group, [root]):
         return quota
     holders = {
@@ -67,7 +67,7 @@ def _why_no_quota(
             needed = queue.allocated.amount(name) + asked
             if asked and needed > limit:
                 reason = why_no_quota(group, Shortage(queue.name, name, needed, limit, asked), partition.nodes.system)
-                others = (other for below in queue.walk() for other in below.waiting if other is not app)
+                others = (other for below in queue.walk() for other in below.backlog.waiting if other is not app)
                 held = Counter(
                     {o.id: n for o in others if o.allocations and (n := o.allocated_placeholder.amount(name))}
                 )

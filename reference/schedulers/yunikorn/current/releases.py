@@ -94,7 +94,7 @@ def _remove(partition: PartitionState, app: Application, key: str, why: Terminat
     if event is not None:
         partition.handle(app, event)
     del app.allocations[key]
-    app.queue.index(app)
+    app.queue.backlog.update(app)
     return request
 
 

@@ -27,10 +27,10 @@ def candidate(partition: PartitionState, app: Application, request: Request) -> 
     """Return the node to reserve for an ask that fits nowhere now, or None."""
     if request.key in app.reservations or partition.now - request.created <= RESERVATION_DELAY_MS:
         return None
-    best = partition.nodes.best_to_reserve(request.resources)
+    best = partition.nodes.to_reserve.best(request.resources)
     # Upstream runs the predicates on the best node only.
     if best is not None and not passes(partition, request, best):
-        partition.refused.setdefault(request.shape, (request, best, set()))[2].add(app)
+        partition.shortcuts.refused.setdefault(request.shape, (request, best, set()))[2].add(app)
         return None
     return best
 
@@ -38,18 +38,18 @@ def candidate(partition: PartitionState, app: Application, request: Request) -> 
 def reconsider(partition: PartitionState) -> None:
     """Retry the asks whose predicates refused the best node to reserve, if they accept the one that is best now."""
     nodes: dict[Resources, str | None] = {}
-    for shape, (request, node, apps) in list(partition.refused.items()):
+    for shape, (request, node, apps) in list(partition.shortcuts.refused.items()):
         if (best := nodes.get(request.resources)) is None:
-            best = nodes[request.resources] = partition.nodes.best_to_reserve(request.resources)
+            best = nodes[request.resources] = partition.nodes.to_reserve.best(request.resources)
         if best == node:
             continue
         if best is not None and not passes(partition, request, best):
-            partition.refused[shape] = request, best, apps
+            partition.shortcuts.refused[shape] = request, best, apps
             continue
-        del partition.refused[shape]
+        del partition.shortcuts.refused[shape]
         for app in apps:
             if app.has_pending_asks:
-                app.queue.untried.add(app)
+                app.queue.backlog.untried.add(app)
 
 
 def cancel_if_stale(partition: PartitionState, node: str, preemptor: Request) -> None:
@@ -88,16 +88,16 @@ def can_take(partition: PartitionState, request: Request, node: str) -> bool:
 
 def reserved_allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
     """Allocate an ask of this leaf that has a reservation, on the reserved node or another one."""
-    if leaf.reserved_epoch != partition.epoch:
-        leaf.untried_reserved = {leaf.applications[name] for name in leaf.reserved}
-        leaf.reserved_epoch = partition.epoch
-    room = leaf.head_room() if leaf.untried_reserved else None
-    for app in sorted(leaf.untried_reserved, key=lambda app: app.order):
+    if leaf.backlog.reserved_epoch != partition.epoch:
+        leaf.backlog.untried_reserved = {leaf.applications[name] for name in leaf.reserved}
+        leaf.backlog.reserved_epoch = partition.epoch
+    room = leaf.head_room() if leaf.backlog.untried_reserved else None
+    for app in sorted(leaf.backlog.untried_reserved, key=lambda app: app.order):
         if app.state is not ApplicationState.ACCEPTED or may_start(partition, app):
             result = _of_application(partition, app, room)
             if result is not None:
                 return result
-        leaf.untried_reserved.discard(app)
+        leaf.backlog.untried_reserved.discard(app)
     return None
 
 

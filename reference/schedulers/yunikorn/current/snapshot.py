@@ -61,7 +61,13 @@ class SnapshotGangs(Gangs):
         single = {name: source for name, source in sources if uses[name] == 1}
         same = last._give_up(single if last.snapshot_time == now else {}) if last else {}
         tables, interval = last.partition if last else None, SHIM_INTERVAL_MS if submit else 0
-        super().__init__(replace(cluster, running=fixed), node_order, 0, interval, settings.preemption, tables)
+        super().__init__(
+            replace(cluster, running=fixed),
+            node_order,
+            interval_ms=interval,
+            preemption=settings.preemption,
+            last=tables,
+        )
         self.partition.add_first_nodes(tables)
         self.partition.choices = kept.choices
         self.partition.nodes.system, self.snapshot_time = cluster.system, now

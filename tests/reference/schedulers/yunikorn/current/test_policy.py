@@ -120,7 +120,7 @@ def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> 
         partition.epoch += 1
         partition.predicates = lambda *_: True
         partition.nodes._no_room.clear()
-        partition.nodes._to_reserve.clear()
+        partition.nodes.to_reserve.forget_usable_nodes()
         return Partition.schedule(partition)
 
     with pytest.MonkeyPatch.context() as patch:
