@@ -1,4 +1,17 @@
-"""The base class of every command's result."""
+"""The base class of every command's result, so that a terminal, Python and a notebook give the same answer.
+
+A result only states its blocks and its exit status::
+
+    @dataclass(frozen=True)
+    class Counted(Answer):
+        gangs: int
+
+        def document(self):
+            yield Headline(f"{self.gangs} gangs wait.")
+
+``print(result)``, ``result.markdown()``, its view in a notebook and its truth value all follow from those. The
+functions below add the *notices*, the warnings that a command sends to standard error, where there is no such stream.
+"""
 
 from __future__ import annotations
 
@@ -16,6 +29,10 @@ from gangproof.output.owners import owner_names
 from gangproof.output.text import to_text
 
 _TIME: Final = re.compile(r"\s\([^()]*\d\.\d+\ss\b[^()]*\)")
+"""A run time with its parentheses, as in " (0.21 s)"."""
+_LONGEST_REPR: Final = 60
+_MOST_ITEMS: Final = 8
+"""A `short_repr` gives only the size of a longer field, so that it fits in a few lines."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,8 +159,9 @@ def to_json(result: object, *, property: str | None = None) -> dict[str, Any]:
 
 def short_repr(result: Any) -> str:
     """Return the outcome and the small fields of a dataclass, and the size of the others."""
-    names = [each.name for each in dataclasses.fields(result) if each.repr]
-    names = ["outcome", *names] if hasattr(type(result), "outcome") and "outcome" not in names else names
+    names = [field.name for field in dataclasses.fields(result) if field.repr]
+    if hasattr(type(result), "outcome") and "outcome" not in names:
+        names.insert(0, "outcome")
     return f"{type(result).__name__}({', '.join(f'{name}={_brief(getattr(result, name))}' for name in names)})"
 
 
@@ -152,8 +170,8 @@ def _brief(value: object) -> str:
         return value.name
     if dataclasses.is_dataclass(value):
         return f"{type(value).__name__}(...)"
-    if isinstance(value, Sized) and not isinstance(value, str) and len(value) > 8:
-        return f"<{len(value):,} items>"
-    if len(text := repr(value)) <= 60:
-        return text
-    return f"<{len(value):,} items>" if isinstance(value, Sized) and not isinstance(value, str) else f"{text[:57]}..."
+    if isinstance(value, Sized) and not isinstance(value, str):
+        is_long = len(value) > _MOST_ITEMS or len(repr(value)) > _LONGEST_REPR
+        return f"<{len(value):,} items>" if is_long else repr(value)
+    text = repr(value)
+    return text if len(text) <= _LONGEST_REPR else text[: _LONGEST_REPR - len("...")] + "..."

@@ -1,4 +1,9 @@
-"""Marks the function of a bundled spec, so that a user's changes can be told from the spec itself."""
+"""Marks the function of a bundled spec, so that a user's changes can be told from the spec itself.
+
+A user stores a checkpoint of ``vary("ray", jobs=1)`` with one more guard, and a later release changes ``ray``. The file
+must still open, unless the user's own guard has changed too. So `bundled` leaves in each machine the call that built
+it, such as ``ray {"jobs": 1}``, and a copy from before any edit. `model.language.storage.lineage` compares with those.
+"""
 
 from __future__ import annotations
 

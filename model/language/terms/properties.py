@@ -1,4 +1,9 @@
-"""Properties of a machine, and the premises whose reachability keeps them from being vacuous."""
+"""What a machine claims, as data.
+
+``all_(implies(runs[j], held[j] == size) for j in Job)`` holds in a spec in which no job ever runs, but says nothing
+there: it is *vacuous*. So a property also has its *premises*, here ``any_(runs[j] for j in Job)``, and a search must
+reach each of them. `premises` derives them from the condition.
+"""
 
 from __future__ import annotations
 
@@ -104,7 +109,7 @@ class AllCases(Op):
 
 
 def _has_implication(expr: Expr) -> bool:
-    return any(isinstance(each, Op) and each.op == "=>" for each in walk(expr))
+    return any(isinstance(part, Op) and part.op == "=>" for part in walk(expr))
 
 
 def premises(expr: Expr) -> tuple[Expr, ...]:
@@ -113,13 +118,13 @@ def premises(expr: Expr) -> tuple[Expr, ...]:
         case AllCases(cases=cases):
             # As over a sort, a premise has to be reachable for some value, not for each.
             columns = itertools.zip_longest(*map(premises, cases))
-            return tuple(disjunction([each for each in column if each is not None]) for column in columns)
+            return tuple(disjunction([premise for premise in column if premise is not None]) for column in columns)
         case Op(op="=>", args=(premise, conclusion)):
             return (premise, *(Op("&", BOOL, premise, inner) for inner in premises(conclusion)))
         case Op(op="&", args=(left, right)):
             return premises(left) + premises(right)
         case Quantified(kind="all", symbols=symbols, body=body):
-            return tuple(Quantified("any", symbols, p) for p in premises(body))
+            return tuple(Quantified("any", symbols, premise) for premise in premises(body))
         case Let(definition=definition) if definition.stage is None and _has_implication(expr):
             return premises(expr.body)
         case _:
