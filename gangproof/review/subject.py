@@ -54,7 +54,7 @@ class Subject:
     def has_gangs(self) -> bool:
         """Whether it has work to judge. Services that simply run are a part of the configuration."""
         if not isinstance(self.question, Cluster):
-            return True
+            return bool(self.question.gangs or self.question.requests or self.question.constraints)
         gangs = self.question.gangs().values()
         return any(gang.state is not GangState.FINISHED and not gang.is_running_service for gang in gangs)
 

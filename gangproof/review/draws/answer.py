@@ -23,7 +23,9 @@ from reference.errors import one_line, series
 
 _LISTED: Final = 2
 """The most reasons, queues or refuted settings that the short answer lists."""
-_NOT_DRAWN: Final = "Not drawn: gangs with several roles, elastic gangs, required topologies and endless arrivals."
+_NOT_DRAWN: Final = (
+    "Not drawn: several roles, elastic gangs, required topologies, other node selectors, and endless arrivals."
+)
 
 
 def draws_headline(draws: Draws) -> Headline:

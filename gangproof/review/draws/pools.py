@@ -1,7 +1,9 @@
 """Finds the pods that a tenant's gangs may have: a whole node, a half, a quarter or an eighth.
 
-The size of a pod is its number of accelerators. A tenant that can get none has pods of CPUs instead, or of memory. Each
-pod also requests CPUs and memory in proportion, as real ones do: without them all nodes tie, and a scheduler that
+The size of a pod is its number of accelerators. A tenant that can get none has pods of CPUs instead, or of memory, and
+so has a Kueue flavor without any.
+
+Each pod also requests CPUs and memory in proportion, as real ones do: without them all nodes tie, and a scheduler that
 spreads pods would not be seen to. For example, on nodes with 8 GPUs and 96 cores, pods have 8 GPUs and 48 cores, 4 and
 24, 2 and 12, or 1 and 6.
 
@@ -52,19 +54,35 @@ class Pool:
         return min(slots, self.maximum // pod.size)
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Choice:
+    """A pod without requests, the nodes that it can use, and the resources that it may request beside the main one."""
+
+    allowance: Allowance
+    pod: PodShape
+    nodes: Sequence[Node]
+    other_resources: Sequence[str]
+
+
 def pools_of(allowance: Allowance, cluster: Cluster) -> list[Pool]:
     """Return the pools of each accelerator that the tenant can get, or else those of CPUs, or else of memory."""
-    free = cluster.free_by_node()
+    free, kueue = cluster.free_by_node(), cluster.settings.kueue
     nodes = [node for node in cluster.nodes if node.schedulable]
     accelerators = sorted({name for node in nodes for name in node.capacity if _is_accelerator(name, node)})
     for resources in (accelerators, [VCORE], [MEMORY]):
-        pools = []
-        for resource in resources:
-            for own, choice in _choices(allowance, resource, nodes, cluster.settings.kueue):
-                pools.append(_pool(own, choice, free))
+        choices = [choice for name in resources for choice in _choices(allowance, name, nodes, kueue)]
+        if resources is accelerators:
+            choices += filter(_is_flavor_of_cpus, _choices(allowance, VCORE, nodes, kueue))
+        pools = (_pool(choice, free) for choice in choices)
         if usable := [pool for pool in pools if pool.pods]:
             return list(dict.fromkeys(usable))
     return []
+
+
+def _is_flavor_of_cpus(choice: _Choice) -> bool:
+    """A queue with accelerators is meant for gangs of CPUs too if it has a flavor of nodes without any."""
+    has_accelerators = any(_is_accelerator(name, node) for node in choice.nodes for name in node.capacity)
+    return bool(choice.pod.selector) and not has_accelerators
 
 
 def _is_accelerator(name: str, node: Node) -> bool:
@@ -73,7 +91,7 @@ def _is_accelerator(name: str, node: Node) -> bool:
 
 def _choices(
     allowance: Allowance, resource: str, nodes: Sequence[Node], kueue: KueueSettings | None
-) -> Iterator[tuple[Allowance, _Choice]]:
+) -> Iterator[_Choice]:
     """Yield each way to choose nodes that have the resource, with the limits that then apply."""
     nodes = [node for node in nodes if node.capacity.amount(resource)]
     queue = next((spec for spec in kueue.queues if spec.name == allowance.queue), None) if kueue else None
@@ -82,21 +100,13 @@ def _choices(
         return
     for tolerations in _toleration_sets(nodes):
         pod = PodShape(resource=resource, request=Resources(), tolerations=tolerations)
-        yield allowance, _Choice(pod=pod, nodes=_admitting(nodes, tolerations), other_resources=(VCORE, MEMORY))
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Choice:
-    """A pod without requests, the nodes that it can use, and the resources that it may request beside the main one."""
-
-    pod: PodShape
-    nodes: Sequence[Node]
-    other_resources: Sequence[str]
+        usable = _admitting(nodes, tolerations)
+        yield _Choice(allowance=allowance, pod=pod, nodes=usable, other_resources=(VCORE, MEMORY))
 
 
 def _flavor_choices(
     allowance: Allowance, resource: str, nodes: Sequence[Node], kueue: KueueSettings, queue: QueueSpec
-) -> Iterator[tuple[Allowance, _Choice]]:
+) -> Iterator[_Choice]:
     """Kueue admits only what a queue covers. With several flavors, a gang may select one, or take any."""
     covered = {name for group in queue.resource_groups for name in group.resources}
     others = [name for name in (VCORE, MEMORY) if name in covered]
@@ -117,11 +127,11 @@ def _flavor_choices(
                 tolerations=tuple(stated),
                 asks_for_topology=bool(flavor.levels) and not all_have_topology,
             )
-            choice = _Choice(pod=pod, nodes=_admitting(own_nodes, tolerations), other_resources=others)
+            choice = _Choice(allowance=own, pod=pod, nodes=_admitting(own_nodes, tolerations), other_resources=others)
             if len(quotas) > 1:
-                yield own, replace(choice, pod=replace(pod, selector=flavor.node_labels))
+                yield replace(choice, pod=replace(pod, selector=flavor.node_labels))
             if quota is quotas[0]:
-                yield own, choice
+                yield choice
 
 
 def _toleration(taint: Taint) -> Toleration:
@@ -142,27 +152,34 @@ def _admitting(nodes: Sequence[Node], tolerations: tuple[Toleration, ...]) -> li
     return [node for node in nodes if node.admits(Constraints(tolerations=tolerations))]
 
 
-def _pool(allowance: Allowance, choice: _Choice, free: Mapping[str, Resources]) -> Pool:
-    resource = choice.pod.resource
+def _pool(choice: _Choice, free: Mapping[str, Resources]) -> Pool:
+    allowance, resource = choice.allowance, choice.pod.resource
     rooms = tuple(free[node.name] for node in choice.nodes if free[node.name].amount(resource) > 0)
     offered = sum(room.amount(resource) for room in rooms)
     maximum = min(offered, allowance.maximum.get(resource, offered))
+    sizes = _pod_sizes(resource, rooms, min(maximum, allowance.largest_pod.get(resource, maximum)))
+    pods = tuple(replace(choice.pod, request=_request(choice, size, rooms)) for size in sizes)
     share = min(allowance.share.amount(resource), maximum)
-    pods = []
-    for size in _pod_sizes(resource, rooms, maximum):
-        request = {resource: size}
-        for other in choice.other_resources:
-            # The other resource must not run out before the main one: on a node, at the maximum, or at the share.
-            rates = [_SHARE_OF_NODE * Fraction(room.amount(other), room.amount(resource)) for room in rooms]
-            if other in allowance.maximum:
-                rates.append(Fraction(allowance.maximum[other], maximum))
-            if share and allowance.share.amount(other):
-                rates.append(Fraction(allowance.share[other], share))
-            amount = _rounded_down(other, int(size * min(rates)))
-            if amount > 0:
-                request.setdefault(other, amount)
-        pods.append(replace(choice.pod, request=Resources(request)))
-    return Pool(allowance=allowance, pods=tuple(pods), free=rooms, maximum=maximum, share=share)
+    return Pool(allowance=allowance, pods=pods, free=rooms, maximum=maximum, share=share)
+
+
+def _request(choice: _Choice, size: int, rooms: Sequence[Resources]) -> Resources:
+    """No other resource may run out before the main one: on a node, at the maximum, or at the share."""
+    allowance, resource = choice.allowance, choice.pod.resource
+    maximum = allowance.maximum.get(resource, sum(room.amount(resource) for room in rooms))
+    share = allowance.share.amount(resource)
+    request = {resource: size}
+    for other in choice.other_resources:
+        rates = [_SHARE_OF_NODE * Fraction(room.amount(other), room.amount(resource)) for room in rooms]
+        if other in allowance.maximum:
+            rates.append(Fraction(allowance.maximum[other], maximum))
+        if share and allowance.share.amount(other):
+            rates.append(Fraction(allowance.share[other], share))
+        in_proportion = int(size * min(rates))
+        amount = _rounded_down(other, min(in_proportion, allowance.largest_pod.get(other, in_proportion)))
+        if other != resource and amount > 0:
+            request[other] = amount
+    return Resources(request)
 
 
 def _pod_sizes(resource: str, rooms: Sequence[Resources], maximum: int) -> list[int]:

@@ -18,7 +18,7 @@ from gangproof.review.draws.judge import Judge, status_of
 from reference.cluster import VCORE, Cluster, Limit, Resources, User
 from reference.cluster.queue import WILDCARD
 from reference.manifests import System
-from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.amounts import amount_of, kubernetes_resources
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.priorities import number
@@ -54,6 +54,8 @@ class Allowance:
     """The lowest limits of its queues and its ResourceQuotas."""
     share: Resources
     """What its queue deserves, or is guaranteed."""
+    largest_pod: Resources
+    """The maxima of its LimitRanges."""
     weight: int
     is_reclaimable: bool
 
@@ -79,6 +81,7 @@ def allowances(judge: Judge) -> tuple[list[Allowance], dict[str, str]]:
             title=_title(judge.system, tenant, queue.name),
             maximum=cluster.queues.effective_maximum(queue.name).min_limit(quota),
             share=queue.deserved or queue.guaranteed,
+            largest_pod=_largest_pod(index, tenant.namespace),
             weight=queue.weight or 1,
             is_reclaimable=queue.reclaimable,
         )
@@ -119,6 +122,14 @@ def _resource_quota(index: Index, namespace: str) -> Resources:
         for key, stated in section(quota.spec, "hard").members():
             name = quota_resource(key)
             lowest = lowest.min_limit(Resources({base_name(name): amount_of(stated, name)}))
+    return lowest
+
+
+def _largest_pod(index: Index, namespace: str) -> Resources:
+    lowest = Resources()
+    for limit_range in index.in_namespace(CORE, "LimitRange", namespace):
+        for rule in limit_range.spec.list_of("limits"):
+            lowest = lowest.min_limit(kubernetes_resources(rule.get("max")))
     return lowest
 
 

@@ -23,7 +23,8 @@ for (const player of document.querySelectorAll(".player")) {
   // Scrolls the charts, not the page: the slider has to stay under the pointer.
   const go = (wanted) => {
     const row = show(wanted);
-    const [run, timeline, column] = [".run", ".scroll", ".gantt th.now"].map(find);
+    const [run, column] = [".run", ".gantt th.now"].map(find);
+    const timeline = find(".gantt")?.parentElement;
     run.scrollTop = row.offsetTop - run.clientHeight / 3;
     if (timeline) timeline.scrollLeft = column.offsetLeft + 2 * column.offsetWidth - timeline.clientWidth;
   };

@@ -78,12 +78,27 @@ def ring() -> list[Object]:
     return [*kueue_teams(4, by_host=True, cohortName="all", preemption=preemption), *classes, *gpu_nodes()]
 
 
+def two_flavors() -> list[Object]:
+    """The GPUs are admitted by host. The CPU nodes have 48 cores, and a quota of 96."""
+    flavor, topology, *_ = kueue_teams(8, by_host=True)
+    quotas = {"cpu": {"cpu": 96, GPU: 0}, "gpu": {"cpu": 32, GPU: 8}}
+    flavors = [
+        {"name": name, "resources": [{"name": resource, "nominalQuota": quota} for resource, quota in own.items()]}
+        for name, own in quotas.items()
+    ]
+    groups = [{"coveredResources": ["cpu", GPU], "flavors": flavors}]
+    queue = kueue("ClusterQueue", "all", namespaceSelector={}, resourceGroups=groups)
+    cpus = kueue("ResourceFlavor", "cpu", nodeLabels={"pool": "cpu"})
+    return [flavor, topology, cpus, queue, *gpu_nodes(), *nodes(3, pool="cpu")]
+
+
 def kube_scheduler(**hard: str) -> list[Object]:
     configuration = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
     quotas = [made("v1", "ResourceQuota", "limits", "ml", spec={"hard": hard})] if hard else []
     return [configuration, *quotas]
 
 
+_SMALL_CONTAINERS = {"type": "Container", "max": {"cpu": "1", "memory": "1Gi"}}
 _BY_NAMESPACE = [{"name": "tag", "value": "namespace", "create": True}]
 _EQUAL_SHARES = {team: {"deserved": {GPU: 4}} for team in ("speech", "vision")}
 
@@ -119,6 +134,11 @@ FLAWED: dict[str, tuple[str, list[Object]]] = {
     "borrowing service": (
         "every_gang_can_start",
         [*volcano("gang", "capacity", actions="allocate, reclaim", **_EQUAL_SHARES), *gpu_nodes()],
+    ),
+    "flavor of CPUs above its nodes": ("no_deadlock", two_flavors()),
+    "small pods by LimitRange": (
+        "no_deadlock",
+        [*shared_parent(), made("v1", "LimitRange", "small", "ml", spec={"limits": [_SMALL_CONTAINERS]})],
     ),
     "ring": ("eviction_loop", ring()),
 }

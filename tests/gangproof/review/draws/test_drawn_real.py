@@ -24,8 +24,10 @@ def test_the_server_accepts_them(name, plane, tmp_path):
     manifests = [manifest for workload in workloads for manifest in judge.manifests(workload)]
     versions = real.kubectl(plane, "api-versions").decode().split()
     known = [manifest for manifest in manifests if manifest["apiVersion"] in versions]
-    if not known:
-        pytest.skip(f"the server lacks {manifests[0]['apiVersion']}")
+    # Without the API of PodGroups, a server does not know the field by which a pod joins one.
+    missing = [manifest["kind"] for manifest in manifests if manifest not in known]
+    if not known or "PodGroup" in missing:
+        pytest.skip(f"the server lacks {missing[0]}")
     for manifest in known:
         manifest["metadata"].pop("namespace", None)  # a dry run needs one that exists
     file = tmp_path / "all.json"

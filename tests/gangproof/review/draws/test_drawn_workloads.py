@@ -127,6 +127,11 @@ def test_a_test_that_shows_little_is_unknown(objects, options, reason, tmp_path)
     assert not any(result.checks)
 
 
+def test_rays_autoscaler_without_demand_holds_nothing():
+    result = gangproof.review_cluster(ROOT / "examples" / "raycluster" / "cluster.yaml")
+    assert (result.exit_status, any(result.checks)) == (3, False)
+
+
 def test_a_queue_without_any_drawn_gang_is_in_the_headline(tmp_path):
     stopped = [made.cluster_queue("nlp", 4, stopPolicy="Hold"), made.kueue("LocalQueue", "q", "ml", clusterQueue="nlp")]
     result = gangproof.review_cluster(saved(tmp_path, [*SOUND["kueue by host"], *stopped]), draws=4)
