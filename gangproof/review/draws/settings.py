@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from gangproof.analysis.editing.edits import END, address, origin, remove
+from gangproof.analysis.editing.edits import address, origin, remove
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.text import NotEditable
 from gangproof.analysis.profiles.profile import SettingsChange
@@ -26,6 +26,7 @@ from gangproof.review.draws.judge import Flaw, Judge
 from gangproof.review.draws.results import SettingSearch, TriedSetting
 from gangproof.review.draws.search import Tally, try_workloads
 from gangproof.review.draws.tenants import quota_resource
+from gangproof.review.fixes.candidates import edited_places
 from gangproof.review.fixes.forecast import remedies_of
 from gangproof.review.fixes.patches import base_directory, patched_texts, unified_diff
 from gangproof.review.fixes.plan import Plan, Refused
@@ -210,11 +211,6 @@ def _quota_removals(scope: Scope) -> Iterator[Change]:
                 tuple(remove(quota.spec, "hard", key) for key in keys),
                 price=f"namespace {quota.namespace} loses that limit",
             )
-
-
-def edited_places(changes: Sequence[Change]) -> set[object]:
-    """Return the values that the changes replace."""
-    return {(address(edit), edit.path) for change in changes for edit in change.edits if END not in edit.keys}
 
 
 def _reached(drawer: Drawer) -> set[str]:

@@ -90,10 +90,10 @@ class Candidates:
 
     def _add(self, goal: Goal, base: Values, depth: int, scope: Scope) -> None:
         least = max((each.risk.level for each in changes_of(base)), default=0)
-        taken = _places(changes_of(base))
+        taken = edited_places(changes_of(base))
         for whole in self._trials.remedies(scope).all():
             # A second change of one value would include the first, or undo it, without saying so.
-            remedy = [each for each in whole if not taken or taken.isdisjoint(_places([each.at(1)]))]
+            remedy = [each for each in whole if not taken or taken.isdisjoint(edited_places([each.at(1)]))]
             if goal.only_waits:  # no reason to end anyone's work
                 remedy = [each for each in remedy if not (each.at(1).deletes or each.at(1).evicts)]
             # To wait for nodes completes a change that unblocks a gang. It is no fix on its own.
@@ -102,7 +102,7 @@ class Candidates:
                 heapq.heappush(self._heap, Candidate(risk, depth, next(self._numbers), goal, base, remedy))
 
 
-def _places(changes: Iterable[Change]) -> set[object]:
+def edited_places(changes: Iterable[Change]) -> set[object]:
     """Return the values that changes replace."""
     edits = (edit for each in changes for edit in each.edits if END not in edit.keys)
     return {(address(each), each.path) for each in edits}
