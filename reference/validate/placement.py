@@ -1,9 +1,13 @@
-"""Checks that a placement keeps every hard rule of its cluster.
+"""Checks that a placement keeps every hard rule of its cluster, whether a scheduler or the solver has made it.
+
+A placement that overfills a node would look better than the optimum, so every answer is checked here. Sums, queue walks
+and label matching are deliberately implemented again, since a mistake in a shared helper would hide on both sides. For
+example, three pods of 4 GPUs on a node of 8 give one ``Violation``, of ``Rule.NODE_CAPACITY``. No violation means that
+the placement is valid, and not that it is good.
 
 The rules are the Kubernetes filters NodeResourcesFit, NodeUnschedulable, TaintToleration, NodeAffinity, NodePorts,
 InterPodAffinity and PodTopologySpread, and the maximum and maxapplications of every queue level. ``reference.cluster``
-documents those of elastic and composite gangs, topology, reserved amounts and user limits. Sums, queue walks and label
-matching are deliberately implemented again here.
+documents those of elastic and composite gangs, topology, reserved amounts and user limits.
 
 A limit that running pods already exceed is a violation only if the placement adds to it. Guarantees, weights,
 priorities and preferences are not hard rules.
@@ -14,8 +18,9 @@ from __future__ import annotations
 import enum
 import itertools
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from typing import Final
 
 from reference.cluster import (
     PODS,
@@ -37,6 +42,9 @@ from reference.validate.matching import why_not
 from reference.validate.moves import as_placed
 from reference.validate.neighbours import Pods, neighbours_broken, ports_taken
 from reference.validate.users import excess, limits_broken
+
+_DEVICE: Final = 1000
+"""Amounts of a resource whose devices can be shared, such as GPUs, are in thousandths of a device."""
 
 
 class Rule(enum.Enum):
@@ -80,28 +88,34 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
 
     ``cluster`` must be valid (``Cluster.problems``). Assignments with unknown names are reported once and then ignored.
     """
-    before, cluster = cluster, after_evictions(cluster, placement)
-    checks = _Validator(cluster, placement)
+    checks = _Validator(after_evictions(cluster, placement), placement)
+    # The rules about nodes see each running pod that moves as a pod that is placed on its new node.
+    on_nodes = checks
+    move_faults: Iterable[tuple[str, str]] = ()
+    if placement.moves:
+        without_movers, with_movers, move_faults = as_placed(checks.cluster, placement)
+        on_nodes = _Validator(without_movers, with_movers)
     # A gang that loses its placeholders and then places pods is not a new application.
-    counted = {pod.application for pod in before.running}
-    after, placed, faults = as_placed(cluster, placement) if placement.moves else (cluster, placement, [])
-    moved = _Validator(after, placed) if placement.moves else checks
-    by_flavor = needs_flavors(before)
-    of_flavors = flavor_faults(before, placement) if by_flavor or placement.flavors else ()
-    return [
-        *checks.form(),
-        *checks.names(),
-        *checks.gangs(),
-        *checks.topology(),
-        *(Violation(Rule.MOVE, *fault) for fault in faults),
-        *moved.nodes(),
-        *(Violation(Rule.EVICTION, *fault) for fault in eviction_faults(before, placement)),
-        *moved.neighbours(before if placement.evictions else None),
-        *(() if by_flavor else (*checks.queues(counted), *checks.reserved())),
-        *(Violation(Rule.FLAVOR, *fault) for fault in of_flavors),
-        *checks.users(counted),
-        *checks.pending(),
-    ]
+    counted = {pod.application for pod in cluster.running}
+    has_flavors = needs_flavors(cluster)  # then Kueue's quota takes the place of the queues' maxima
+
+    found = [*checks.form(), *checks.names(), *checks.gangs(), *checks.topology()]
+    found += _violations(Rule.MOVE, move_faults)
+    found += on_nodes.nodes()
+    found += _violations(Rule.EVICTION, eviction_faults(cluster, placement))
+    found += on_nodes.neighbours(before=cluster if placement.evictions else None)
+    if not has_flavors:
+        found += checks.queues(counted)
+        found += checks.reserved()
+    if has_flavors or placement.flavors:
+        found += _violations(Rule.FLAVOR, flavor_faults(cluster, placement))
+    found += checks.users(counted)
+    found += checks.pending()
+    return found
+
+
+def _violations(rule: Rule, faults: Iterable[tuple[str, str]]) -> list[Violation]:
+    return [Violation(rule, where, message) for where, message in faults]
 
 
 class _Validator:
@@ -114,14 +128,14 @@ class _Validator:
         self.groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
         self.node_of = {node.name: node for node in cluster.nodes}
         self.known = [
-            a
-            for a in (*placement.assignments, *placement.partial)
-            if (a.application, a.task_group) in self.groups and a.node in self.node_of
+            assignment
+            for assignment in (*placement.assignments, *placement.partial)
+            if (assignment.application, assignment.task_group) in self.groups and assignment.node in self.node_of
         ]
-
+        """The assignments whose names exist. One assignment is the pods of one task group on one node."""
         self.placed_on: dict[str, list[Assignment]] = {}
-        for a in self.known:
-            self.placed_on.setdefault(a.node, []).append(a)
+        for assignment in self.known:
+            self.placed_on.setdefault(assignment.node, []).append(assignment)
         self.running_on: dict[str, list[RunningPod]] = {}
         for pod in cluster.running:
             self.running_on.setdefault(pod.node, []).append(pod)
@@ -129,11 +143,11 @@ class _Validator:
     def form(self) -> Iterator[Violation]:
         """Counts are positive, and lists are sorted and free of duplicates."""
         assignments = self.placement.assignments
-        for a in (*assignments, *self.placement.partial):
-            if a.count < 1:
-                yield Violation(Rule.COUNT, _cell(a), f"count must be at least 1, found {a.count}")
-        cells = [(a.application, a.task_group, a.node) for a in assignments]
-        for (app, group, node), times in sorted(Counter(cells).items()):
+        for assignment in (*assignments, *self.placement.partial):
+            if assignment.count < 1:
+                yield Violation(Rule.COUNT, _where(assignment), f"count must be at least 1, found {assignment.count}")
+        keys = [(assignment.application, assignment.task_group, assignment.node) for assignment in assignments]
+        for (app, group, node), times in sorted(Counter(keys).items()):
             if times > 1:
                 where = f"{app}/{group}@{node}"
                 yield Violation(Rule.DUPLICATE, where, f"listed {times} times in assignments, expected once")
@@ -141,7 +155,7 @@ class _Validator:
             if times > 1:
                 yield Violation(Rule.DUPLICATE, name, f"listed {times} times in admitted, expected once")
         for what, found in (
-            ("assignments", cells),
+            ("assignments", keys),
             ("admitted", [(name,) for name in self.placement.admitted]),
             ("pending", [(name,) for name in self.placement.pending]),
         ):
@@ -153,15 +167,19 @@ class _Validator:
     def names(self) -> Iterator[Violation]:
         """Every name exists in the cluster."""
         held = self.cluster.on_hold()
-        for a in (*self.placement.assignments, *self.placement.partial):
-            if a.application not in self.apps:
-                yield Violation(Rule.UNKNOWN_NAME, _cell(a), f"no application is named {a.application!r}")
-            elif (a.application, a.task_group) not in self.groups:
+        for assignment in (*self.placement.assignments, *self.placement.partial):
+            if assignment.application not in self.apps:
                 yield Violation(
-                    Rule.UNKNOWN_NAME, _cell(a), f"application {a.application!r} has no task group {a.task_group!r}"
+                    Rule.UNKNOWN_NAME, _where(assignment), f"no application is named {assignment.application!r}"
                 )
-            if a.node not in self.node_of:
-                yield Violation(Rule.UNKNOWN_NAME, _cell(a), f"no node is named {a.node!r}")
+            elif (assignment.application, assignment.task_group) not in self.groups:
+                yield Violation(
+                    Rule.UNKNOWN_NAME,
+                    _where(assignment),
+                    f"application {assignment.application!r} has no task group {assignment.task_group!r}",
+                )
+            if assignment.node not in self.node_of:
+                yield Violation(Rule.UNKNOWN_NAME, _where(assignment), f"no node is named {assignment.node!r}")
         for what, listed in (("admitted", self.placement.admitted), ("pending", tuple(self.placement.pending))):
             for name in listed:
                 if name not in self.apps and not (what == "pending" and name in held):
@@ -170,32 +188,40 @@ class _Validator:
     def gangs(self) -> Iterator[Violation]:
         """An admitted gang has its minimum, and any other gang has no assignment."""
         placed: Counter[tuple[str, str]] = Counter()
-        for a in self.placement.assignments:
-            placed[a.application, a.task_group] += a.count if a.node in self.node_of else 0
+        for assignment in self.placement.assignments:
+            placed[assignment.application, assignment.task_group] += (
+                assignment.count if assignment.node in self.node_of else 0
+            )
         admitted = set(self.placement.admitted)
         partial: Counter[tuple[str, str]] = Counter()
-        for a in self.placement.partial:
-            partial[key := (a.application, a.task_group)] += a.count
-            if a.application in admitted:
-                yield Violation(Rule.PARTIAL_GANG, _cell(a), "is listed as partial, but the gang is admitted")
+        for assignment in self.placement.partial:
+            key = (assignment.application, assignment.task_group)
+            partial[key] += assignment.count
+            if assignment.application in admitted:
+                yield Violation(Rule.PARTIAL_GANG, _where(assignment), "is listed as partial, but the gang is admitted")
             elif key in self.groups and partial[key] > self.groups[key].max_pods:
-                yield Violation(Rule.PARTIAL_GANG, _cell(a), f"the group has only {self.groups[key].max_pods} pods")
+                yield Violation(
+                    Rule.PARTIAL_GANG, _where(assignment), f"the group has only {self.groups[key].max_pods} pods"
+                )
         for app in self.cluster.applications:
             counts = {group.name: placed[app.name, group.name] for group in app.task_groups}
             faults = whole_gang(app, counts) if app.name in admitted else no_pod(app, counts)
-            yield from (Violation(Rule.PARTIAL_GANG, where, message) for where, message in faults)
+            yield from _violations(Rule.PARTIAL_GANG, faults)
 
     def topology(self) -> Iterator[Violation]:
         """The pods of each required topology constraint are in one domain."""
         nodes: dict[tuple[str, str], set[str]] = {}
-        for a in self.known:
-            nodes.setdefault((a.application, a.task_group), set()).add(a.node)
+        for assignment in self.known:
+            nodes.setdefault((assignment.application, assignment.task_group), set()).add(assignment.node)
         for app in self.cluster.applications:
             if not app.all_topology:
                 continue
             parts = [(app.name, app.topology, [group.name for group in app.task_groups])]
             parts += [(f"{app.name}/{group.name}", group.topology, [group.name]) for group in app.task_groups]
-            parts += [(f"{app.name}/{each.name}", each.topology, groups_below(app, each)) for each in app.composites]
+            parts += [
+                (f"{app.name}/{composite.name}", composite.topology, groups_below(app, composite))
+                for composite in app.composites
+            ]
             for where, constraints, names in parts:
                 used = sorted({node for name in names for node in nodes.get((app.name, name), ())})
                 for constraint in constraints:
@@ -208,8 +234,12 @@ class _Validator:
         for pod in self.cluster.running:
             _add(running.setdefault(pod.node, {}), pod.resources, 1)
         added: dict[str, dict[str, int]] = {name: {} for name in self.node_of}
-        for a in self.known:
-            _add(added[a.node], _pod(self.groups[a.application, a.task_group]), a.count)
+        for assignment in self.known:
+            _add(
+                added[assignment.node],
+                _request(self.groups[assignment.application, assignment.task_group]),
+                assignment.count,
+            )
         for node in self.cluster.nodes:
             for name, amount in sorted(added[node.name].items()):
                 if name == PODS and PODS not in node.capacity:
@@ -219,45 +249,59 @@ class _Validator:
                 if amount > 0 and used > capacity:
                     message = excess(name, used, amount, "capacity", capacity, self.cluster.system)
                     yield Violation(Rule.NODE_CAPACITY, node.name, message)
-                elif amount > 0 and name in node.devices and not self._arranged(node, name):
-                    message = f"{name}: the fractional requests do not fit on its {capacity // 1000} devices"
+                elif amount > 0 and name in node.devices and not self._fits_on_devices(node, name):
+                    message = f"{name}: the fractional requests do not fit on its {capacity // _DEVICE} devices"
                     yield Violation(Rule.NODE_CAPACITY, node.name, message)
-        for a in self.known:
-            reason = why_not(self.node_of[a.node], self.groups[a.application, a.task_group].constraints)
+        for assignment in self.known:
+            reason = why_not(
+                self.node_of[assignment.node], self.groups[assignment.application, assignment.task_group].constraints
+            )
             if reason:
-                yield Violation(Rule.NODE_CONSTRAINT, _cell(a), reason)
+                yield Violation(Rule.NODE_CONSTRAINT, _where(assignment), reason)
 
     def neighbours(self, before: Cluster | None) -> Iterator[Violation]:
-        """Affinity, anti-affinity, spread and host ports hold."""
-        own = self.groups | dict(with_flavor_labels(self.cluster, self.placement))
-        groups = ((a, own[a.application, a.task_group]) for a in self.known)
-        placed = [Pods(_cell(a), self.node_of[a.node], a.count, g.neighbours, g.constraints) for a, g in groups]
+        """Affinity, anti-affinity, spread and host ports hold. ``before`` is the cluster before any evictions."""
+        groups = self.groups | dict(with_flavor_labels(self.cluster, self.placement))
+        placed = []
+        for assignment in self.known:
+            group = groups[assignment.application, assignment.task_group]
+            placed.append(
+                Pods(
+                    _where(assignment),
+                    self.node_of[assignment.node],
+                    assignment.count,
+                    group.neighbours,
+                    group.constraints,
+                )
+            )
         # A pod may have been bound while the victims were still there.
-        earlier = {each[:2] for each in neighbours_broken(before, placed)} if before else None
+        earlier = {(is_spread, where) for is_spread, where, _ in neighbours_broken(before, placed)} if before else None
         for is_spread, where, message in neighbours_broken(self.cluster, placed):
             if earlier is None or (is_spread, where) in earlier:
                 yield Violation(Rule.SPREAD if is_spread else Rule.POD_AFFINITY, where, message)
-        yield from (Violation(Rule.HOST_PORT, *fault) for fault in ports_taken(self.cluster, placed))
+        yield from _violations(Rule.HOST_PORT, ports_taken(self.cluster, placed))
 
-    def _arranged(self, node: Node, name: str) -> bool:
+    def _fits_on_devices(self, node: Node, name: str) -> bool:
         """Return whether the requests for ``name`` on ``node`` fit on its devices."""
         asked = [pod.resources.get(name, 0) for pod in self.running_on.get(node.name, ())]
-        for a in self.placed_on.get(node.name, ()):
-            asked += [_pod(self.groups[a.application, a.task_group]).get(name, 0)] * a.count
-        whole = sum(amount for amount in asked if amount >= 1000) + node.occupied.get(name, 0)
-        devices = (node.capacity.get(name, 0) - whole) // 1000
-        return shares_fit([a for a in asked if 0 < a < 1000], devices, 1000)
+        for assignment in self.placed_on.get(node.name, ()):
+            asked += [
+                _request(self.groups[assignment.application, assignment.task_group]).get(name, 0)
+            ] * assignment.count
+        whole = sum(amount for amount in asked if amount >= _DEVICE) + node.occupied.get(name, 0)
+        devices = (node.capacity.get(name, 0) - whole) // _DEVICE
+        return shares_fit([amount for amount in asked if 0 < amount < _DEVICE], devices, _DEVICE)
 
-    def _charged(self, a: Assignment) -> dict[str, int]:
+    def _charged(self, assignment: Assignment) -> dict[str, int]:
         """Return what one pod needs of its queue. Volcano backfills a pod without requests whatever the queue has."""
-        group = self.groups[a.application, a.task_group]
-        return {} if self.cluster.settings.volcano and not any(group.min_resource.values()) else _pod(group)
+        group = self.groups[assignment.application, assignment.task_group]
+        return {} if self.cluster.settings.volcano and not any(group.min_resource.values()) else _request(group)
 
     def queues(self, counted: set[str]) -> Iterator[Violation]:
-        """No queue exceeds its maximum or maxapplications."""
+        """No queue exceeds its maximum or maxapplications. The ``counted`` applications have their slot already."""
         placed: dict[str, dict[str, int]] = {}
-        for a in self.known:
-            _add(placed.setdefault(a.application, {}), self._charged(a), a.count)
+        for assignment in self.known:
+            _add(placed.setdefault(assignment.application, {}), self._charged(assignment), assignment.count)
         started = {name for name in self.placement.admitted if name in self.apps} | set(placed)
         held: dict[str, dict[str, int]] = {}
         applications: dict[str, set[str]] = {}
@@ -281,11 +325,8 @@ class _Validator:
                     message = excess(name, used[name], added[name], "maximum", limit, self.cluster.system)
                     yield Violation(Rule.QUEUE_MAXIMUM, queue.name, message)
             new = {self.apps[name].counts_as for name in here} - running
-            if (
-                new - counted
-                and queue.max_applications is not None
-                and len(new) + len(running) > queue.max_applications
-            ):
+            is_over = queue.max_applications is not None and len(new) + len(running) > queue.max_applications
+            if is_over and new - counted:
                 beside = f" and {len(running)} running" if running else ""
                 yield Violation(
                     Rule.MAX_APPLICATIONS,
@@ -302,26 +343,35 @@ class _Validator:
             if not (pod.is_terminating and self.cluster.settings.volcano):
                 _add(before.setdefault(pod.queue, {}), pod.resources, 1)
         after = {name: dict(amounts) for name, amounts in before.items()}
-        for a in self.known:
-            queue = self.apps[a.application].queue
-            _add(after.setdefault(queue, {}), self._charged(a), a.count)
-        for each in _walk(self.cluster.queues.root):
-            old, new, used = (_taken(each, use, kept) for use, kept in ((before, True), (after, True), (after, False)))
-            for name, limit in each.maximum.items():
+        for assignment in self.known:
+            leaf = self.apps[assignment.application].queue
+            _add(after.setdefault(leaf, {}), self._charged(assignment), assignment.count)
+        for queue in _walk(self.cluster.queues.root):
+            old = _taken(queue, before, with_reserved=True)
+            new = _taken(queue, after, with_reserved=True)
+            used = _taken(queue, after, with_reserved=False)
+            for name, limit in queue.maximum.items():
                 # Usage that exceeds the maximum by itself is reported as QUEUE_MAXIMUM.
                 if new.get(name, 0) > max(limit, old.get(name, 0)) and used.get(name, 0) <= limit:
                     message = (
                         f"{resource_name(name, self.cluster.system)}: {show(name, used.get(name, 0))} used, "
                         f"{show(name, new[name])} with the reservations of child queues, maximum {show(name, limit)}"
                     )
-                    yield Violation(Rule.QUEUE_RESERVED, each.name, message)
+                    yield Violation(Rule.QUEUE_RESERVED, queue.name, message)
 
     def users(self, counted: set[str]) -> Iterator[Violation]:
         """No user or group exceeds its limit in a queue."""
-        pods = ((a, _pod(self.groups[a.application, a.task_group])) for a in self.known)
-        placed = ((self.apps[a.application], {name: n * a.count for name, n in pod.items()}) for a, pod in pods)
+        started: list[tuple[Application, dict[str, int]]] = []
+        for assignment in self.known:
+            request = _request(self.groups[assignment.application, assignment.task_group])
+            started.append(
+                (
+                    self.apps[assignment.application],
+                    {name: amount * assignment.count for name, amount in request.items()},
+                )
+            )
         # As for a queue's maxapplications, an admitted gang counts even if it needs no pod.
-        started = [*placed, *((self.apps[name], {}) for name in self.placement.admitted if name in self.apps)]
+        started += [(self.apps[name], {}) for name in self.placement.admitted if name in self.apps]
         for where, message in limits_broken(_walk(self.cluster.queues.root), self.cluster.running, started, counted):
             yield Violation(Rule.USER_LIMIT, where, message)
 
@@ -338,22 +388,22 @@ class _Validator:
                 yield Violation(Rule.PENDING, name, f"expected a reason of one line, found {reason!r}")
 
 
-def _cell(a: Assignment) -> str:
-    return f"{a.application}/{a.task_group}@{a.node}"
+def _where(assignment: Assignment) -> str:
+    return f"{assignment.application}/{assignment.task_group}@{assignment.node}"
 
 
-def _taken(queue: Queue, use: Mapping[str, Mapping[str, int]], kept: bool) -> dict[str, int]:
-    """Return the usage of the subtree. With ``kept``, each child counts at least its reserved amount."""
+def _taken(queue: Queue, use: Mapping[str, Mapping[str, int]], with_reserved: bool) -> dict[str, int]:
+    """Return the usage of the subtree. With ``with_reserved``, each child counts at least its reserved amount."""
     sums = dict(use.get(queue.name, {}))
     for child in queue.children:
-        below = _taken(child, use, kept)
-        if kept:
+        below = _taken(child, use, with_reserved)
+        if with_reserved:
             below.update((name, max(below.get(name, 0), amount)) for name, amount in child.reserved.items())
         _add(sums, below, 1)
     return sums
 
 
-def _pod(group: TaskGroup) -> dict[str, int]:
+def _request(group: TaskGroup) -> dict[str, int]:
     """Return a member's request, with one of ``pods``."""
     amounts = dict(group.min_resource.items())
     amounts[PODS] = amounts.get(PODS, 0) + 1

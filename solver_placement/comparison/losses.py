@@ -1,6 +1,18 @@
 """The losses that a policy could avoid by a better choice of nodes, without another order or other shares.
 
-`turns` says when it tried each gang, `held_back` which gangs a rule keeps out, and `fitting` what else has room.
+The optimum often beats a policy just by ignoring its order or its fair shares, which is no fault of the policy. So we
+keep the gangs that it starts, let the solver move their pods, and ask about the pending gangs:
+
+- The *packing loss* is the most that fits beside all started gangs.
+- A gang is *passed over* if it would have fitted at its *turn*, the moment at which the policy tried it, beside the
+  gangs started until then.
+- A gang is *held back* if the nodes have room, but a rule keeps it out, such as a quota or a strict order.
+
+For example, two nodes have 8 GPUs each, and a policy puts two gangs of 4 on different nodes. A gang of 8 then waits: it
+is passed over, and the packing loss is 8 GPUs. If a fourth gang of 4 starts afterwards, the gang of 8 is still passed
+over, but there is no packing loss, since it does not fit beside all three.
+
+turns.py records the turns, held_back.py knows the rules, and fitting.py asks the solver what has room.
 """
 
 # float: seconds only
@@ -62,6 +74,7 @@ class Losses:
     passed_over: tuple[str, ...] = ()
     undecided: tuple[str, ...] = ()
     order: str = ""
+    """The policy's order of decisions, in words."""
     is_order_assumed: bool = False
     unknown_reasons: tuple[str, ...] = ()
     """The gangs passed over for which the policy gives no cause, so that a rule of its own may hold them back."""
@@ -69,6 +82,7 @@ class Losses:
     held_back_loss: PackingLoss | None = None
     """What the gangs that are held back could use beside those that start."""
     order_price: OrderPrice | None = None
+    """What the optimum gains by ignoring that order."""
     decisions: Mapping[str, Regret] = field(default_factory=dict)
     """For the first gangs passed over, the decision after which they no longer fit."""
     repacked: Placement | None = field(default=None, repr=False)
@@ -94,33 +108,44 @@ class LossSearch:
         self._yardstick = yardstick
         self._order = with_turns(order, yardstick.snapshot, yardstick.placement)
         self._resource = resource or scarce_resource(yardstick.cluster, yardstick.placement)
-        self.repacking = repacking = Repacking(yardstick, self._order)
+        repacking = Repacking(yardstick, self._order)
+        self.repacking = repacking
+        """The started and pending gangs, and the solver's question for each turn."""
         self.room = Room(repacking, yardstick.snapshot)
         self._fitting = Fitting(repacking, self.room)
         self.rules = Rules(repacking, self._order, self.room)
         self._placeable = [gang for gang in repacking.pending if gang not in hopeless]
         self._candidates = [gang for gang in self._placeable if not self.rules.holds_back(gang)]
+        """The pending gangs that may have been passed over."""
 
     def losses(
         self, best: Solution, policy: Callable[[Cluster], Placement], allowance: Allowance, *, explains: bool
     ) -> Losses:
-        """Return all answers. Each gets the calls of ``allowance``, but the packing loss gets as many as it needs."""
+        """Return all answers. With ``explains``, also find the decisions to blame.
+
+        Each answer gets its own copy of the calls in ``allowance``, but the packing loss gets as many as it needs.
+        """
         packing, repacked = self.packing_loss(Allowance(allowance.deadline))
-        answers = self.passed_over(policy, packing.gangs, replace(allowance))
-        passed_over = tuple(gang for gang, answer in answers.items() if answer)
+        was_passed_over = self.passed_over(policy, packing.gangs, replace(allowance))
+        passed_over = tuple(gang for gang, answer in was_passed_over.items() if answer)
+        undecided = tuple(gang for gang, answer in was_passed_over.items() if answer is None)
         price = order_price(self._yardstick, best, self.repacking, self._fitting, replace(allowance))
+
         decisions = dict(self._decisions(passed_over[:_MAX_EXPLAINED], replace(allowance))) if explains else {}
         decisions = {gang: regret for gang, regret in decisions.items() if not self.contradicts_order(regret, policy)}
-        if repacked is None and passed_over and (proof := self._fitting.proofs.get(passed_over[0])):
-            repacked = self.repacking.as_whole(proof.solution.placement, proof.turn, passed_over[:1])
-        others = [gang for gang in self._placeable if answers.get(gang, False) is False]
+        if repacked is None and passed_over and passed_over[0] in self._fitting.proofs:
+            turn, solution = self._fitting.proofs[passed_over[0]]
+            repacked = self.repacking.as_whole(solution.placement, turn, passed_over[:1])
+
+        unexplained = [gang for gang in self._placeable if was_passed_over.get(gang, False) is False]
         for_held_back = replace(allowance, calls=allowance.calls - 1)
-        held_back = tuple(filter(None, (self._held_back(gang, for_held_back) for gang in others)))
+        findings = [self._held_back(gang, for_held_back) for gang in unexplained]
+        held_back = tuple(finding for finding in findings if finding is not None)
         without_cause = (gang for gang in passed_over if self.rules.reason(gang).code is ReasonCode.OTHER)
         return Losses(
-            packing,
-            passed_over,
-            undecided=tuple(gang for gang, answer in answers.items() if answer is None),
+            packing=packing,
+            passed_over=passed_over,
+            undecided=undecided,
             order=self._order.text,
             is_order_assumed=self._order.is_assumed,
             unknown_reasons=tuple(without_cause) if self._order.is_assumed else (),
@@ -143,7 +168,7 @@ class LossSearch:
             amounts = {gang: self._needed_by(gang) for gang in hopeful}
             addition = fitting.most(amounts, allowance)
             answers = {gang: fitting.fits(gang, self.rules.turns(gang), allowance) for gang in addition.gangs}
-            if False not in answers.values():
+            if all(answer is not False for answer in answers.values()):  # None means not known
                 break
         gangs = tuple(gang for gang, answer in answers.items() if answer)
         loss = self._loss(gangs, addition.bound)
@@ -154,7 +179,10 @@ class LossSearch:
     def passed_over(
         self, policy: Callable[[Cluster], Placement], certain: Collection[str], allowance: Allowance
     ) -> dict[str, bool | None]:
-        """Return, in order, whether each gang that no rule holds back was passed over. ``certain`` ones are."""
+        """Return, in order, whether each gang that no rule holds back was passed over, or None if that is not known.
+
+        The ``certain`` ones fit beside all started gangs, so they need no test of an assumed order.
+        """
         answers: dict[str, bool | None] = dict.fromkeys(self._candidates)
         for_the_first = replace(allowance, calls=max(allowance.calls, _CALLS_FOR_THE_FIRST))
         for_the_others = replace(allowance, calls=allowance.calls - 1)
@@ -189,20 +217,24 @@ class LossSearch:
         return not names <= set(policy(part).admitted)
 
     def _decisions(self, gangs: Collection[str], allowance: Allowance) -> Iterator[tuple[str, Regret]]:
-        """Yield the one regret of the question that has only the gang and those before it."""
+        """Yield for each gang the decision after which it no longer fits.
+
+        That is the one regret (regrets.py) of the question that has only the gang and those before it.
+        """
         fitting = self._fitting
         for gang in gangs:
             if allowance.calls < len(self.repacking.started).bit_length():
-                return  # the bisection would not end
-            if gang not in fitting.proofs and not any(
-                fitting.solve_at(gang, t, allowance) for t in self.rules.turns(gang)
-            ):
+                return  # too few calls for a bisection of the started gangs
+            turns = self.rules.turns(gang)
+            is_proved = gang in fitting.proofs or any(fitting.solve_at(gang, turn, allowance) for turn in turns)
+            if not is_proved:
                 continue
             turn, best = fitting.proofs[gang]
             cluster, start = self.repacking.question(turn, {gang: 1}, kept_weight=1)
             if start is None:
                 continue
-            order = DecisionOrder((*(name for name in self._order.gangs if name != gang), gang), self._order.text)
+            others = [name for name in self._order.gangs if name != gang]
+            order = DecisionOrder(gangs=(*others, gang), text=self._order.text)
             regrets = regrets_within(Yardstick(cluster, start, ("admission",)), best, order, allowance)
             for regret in regrets:
                 position = self._order.gangs.index(regret.gang) + 1
@@ -210,27 +242,29 @@ class LossSearch:
                 yield gang, replace(self.with_obstacles(regret, ()), position=position, outcome=outcome)
 
     def _held_back(self, gang: str, allowance: Allowance) -> HeldBack | None:
-        """Return None for a gang that the nodes had no room for, with or without the rule."""
-        rules = self.rules
-        turns = [turn.without_holders(self._yardstick.placement.pending) for turn in rules.turns(gang)] or [
-            self.repacking.end
-        ]
-        if not (turns := [turn for turn in turns if self.room.has_nodes(gang, turn)]):
+        """Return the rule that keeps a gang out, or None if the nodes had no room for it even without a rule."""
+        rules, pending = self.rules, self._yardstick.placement.pending
+        turns = [turn.without_holders(pending) for turn in rules.turns(gang)] or [self.repacking.end]
+        turns = [turn for turn in turns if self.room.has_nodes(gang, turn)]
+        if not turns:
             return None
+        # First, the policy's own reason.
         reason = rules.reason(gang)
         cause = cause_of(reason)
         holders = rules.holders(gang)
-        held = HeldBack(gang, cause.value, str(reason), self._needed_by(gang), holders)
+        held = HeldBack(gang=gang, rule=cause.value, reason=str(reason), value=self._needed_by(gang), holders=holders)
         is_quota_held = cause is ReasonCode.QUOTA_HELD and (holders or reason.code is cause)
         if rules.holds_back(gang) or cause is ReasonCode.USER_LIMIT or is_quota_held:
             return None if cause in NO_ROOM else held
+        # Then a queue's maximum, and then its fair share.
         if limit := self.room.why_no_quota(gang, turns[0], keeps_shares=False):
             return replace(held, rule=limit.code.value, reason=str(limit), holders=())
         if self.room.why_no_quota(gang, turns[0]):
             text = f"it exceeds the share of queue {self.repacking.gangs[gang].queue}"
             return replace(held, rule=ReasonCode.FAIR_SHARE.value, reason=text, holders=())
-        # Pods on other nodes can block it too, because the earlier gangs cannot move there.
-        holding = {cell.application for turn in rules.turns(gang) for cell in turn.held_pods}
+        # Last, what pending gangs hold. Their pods on other nodes can block it too, because
+        # the earlier gangs cannot move there.
+        holding = {assignment.application for turn in rules.turns(gang) for assignment in turn.held_pods}
         holders = holders or tuple(sorted(holding.intersection(self.repacking.pending)))
         is_blocked = holders and self._fitting.known(gang, rules.turns(gang)) is False
         if is_blocked and self._fitting.fits(gang, turns, allowance) is not False:
@@ -243,12 +277,13 @@ class LossSearch:
         return self._loss(addition.gangs, addition.bound)
 
     def _loss(self, gangs: tuple[str, ...], bound: int) -> PackingLoss:
+        """Return the loss of ``gangs``. No more can be lost than is idle, which may improve the solver's ``bound``."""
         value = sum(map(self._needed_by, gangs))
         if bound > value:
             idle = idle_resources(self._yardstick.cluster, Placement(self._yardstick.placement.assignments, ()))
             if self._resource != PODS:  # a node need not list it
                 bound = min(bound, amount_of(self._resource, idle))
-        return PackingLoss(self._resource, value, bound, gangs)
+        return PackingLoss(resource=self._resource, value=value, bound=bound, gangs=gangs)
 
     def _needed_by(self, gang: str) -> int:
         return needed_by(self.repacking.gangs[gang], self._resource)

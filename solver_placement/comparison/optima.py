@@ -1,4 +1,9 @@
-"""Solves each question of a comparison once, however many placements answer it."""
+"""Solves each question of a comparison once, however many policies answer it.
+
+A policy is measured against the best placement for the same *question*: the same cluster, after the same evictions. Its
+``Yardstick`` holds that question. Most policies evict nothing and so share one, and solving is the slow part. Of three
+policies of which one evicts a pod, for example, two share a call of the solver, and the third gets its own.
+"""
 
 # float: seconds only
 from __future__ import annotations
@@ -26,7 +31,7 @@ def distinct_questions(yardsticks: Iterable[Yardstick]) -> list[Yardstick]:
 
 
 class Optima:
-    """The best placements for one list of objectives. The solver starts from those of ``starts``."""
+    """The best placements for one list of objectives. The solver begins with the placements of ``starts``."""
 
     def __init__(
         self, starts: Sequence[Yardstick], method: str, seed: int, *, tie_break_limit: float | None = None
@@ -42,17 +47,22 @@ class Optima:
         return next((best for other, best in self.solved if ask_the_same(yardstick, other)), None)
 
     def of(self, yardstick: Yardstick, seconds: float, *, most_gangs: bool = False) -> Solution:
-        """Return the solution of the question. Raises what ``solve`` raises."""
-        if (best := self.known(yardstick)) is None:
-            starts = [other for other in self._starts if ask_the_same(yardstick, other)]
-            solve = with_most_gangs if most_gangs and breaks_ties_by_gangs(yardstick.objectives) else Yardstick.solve
-            best = solve(
-                yardstick,
-                starts,
-                method=self._method,
-                seed=self._seed,
-                time_limit=seconds,
-                tie_break_limit=self._tie_break_limit,
-            )
-            self.solved.append((yardstick, best))
+        """Return the solution of the question, solving it within ``seconds`` if it is new.
+
+        With ``most_gangs``, ties go to the placement that starts most gangs. Raises what ``solve`` raises.
+        """
+        known = self.known(yardstick)
+        if known is not None:
+            return known
+        starts = [other for other in self._starts if ask_the_same(yardstick, other)]
+        solve = with_most_gangs if most_gangs and breaks_ties_by_gangs(yardstick.objectives) else Yardstick.solve
+        best = solve(
+            yardstick,
+            starts,
+            method=self._method,
+            seed=self._seed,
+            time_limit=seconds,
+            tie_break_limit=self._tie_break_limit,
+        )
+        self.solved.append((yardstick, best))
         return best

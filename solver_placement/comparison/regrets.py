@@ -1,7 +1,14 @@
-"""Names the decisions of a policy that lose against the optimum.
+"""Names the decisions by which a policy falls behind the optimum. Each such decision is a *regret*.
 
-Fix the first k decisions, and solve for the other gangs. The loss that the solver can still avoid falls from the whole
-gap at k = 0 to nothing at the end. Bisection finds each decision at which it falls.
+Fix the policy's first k decisions, and let the solver place the other gangs. What the solver then gains over the policy
+falls from the whole gap at k = 0 to nothing at the end. A decision at which it falls is a regret, and bisection finds
+each with few calls of the solver.
+
+For example, two nodes have 8 GPUs each. The policy puts ``a`` and ``b``, of 4 GPUs each, on different nodes, and then
+``c``, of 8, fits nowhere. With ``a`` fixed, the solver still starts all three. With ``b`` fixed too, it cannot. So the
+regret is the choice of nodes for ``b``, and it costs one gang.
+
+A regret is reported only if the solver has proved both optima. Otherwise that part of the gap stays *unexplained*.
 """
 
 # float: seconds only
@@ -14,19 +21,18 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from reference.cluster import Application, Assignment, Cluster, GangState, GangStatus, Placement, ReasonCode, RunningPod
+from reference.cluster import Assignment, Cluster, Placement, ReasonCode
 from reference.cluster.cards import device_resources
 from reference.cluster.node import DEVICE
-from reference.cluster.status import required_pods
 from reference.validate import validate
-from solver_placement.answer import Solution, left_out
+from solver_placement.answer import Solution
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.held_back import cause_of
+from solver_placement.comparison.partial_placements import after_decisions, joined, part_of, started_pods
 from solver_placement.comparison.turns import DecisionOrder, order_of_submission
 from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 from solver_placement.objectives.amount import AMOUNT, depend_only_on_admission, without_resource
-from solver_placement.reservations import with_reservations
 
 _SUMS_OVER_GANGS = ("admission", AMOUNT, "priority", "topology", "members")
 """Only these objectives can be split into the part of the fixed gangs and that of the others."""
@@ -38,7 +44,9 @@ class Mistake(enum.Enum):
     NODES = "nodes"
     """The gang should start, but on other nodes."""
     ADMISSION = "admission"
+    """The gang should wait."""
     REFUSAL = "refusal"
+    """The gang should start."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,12 +103,12 @@ def with_cards(regret: Regret, cluster: Cluster, placement: Placement) -> Regret
     if regret.kind is not Mistake.REFUSAL or cause_of(placement.pending[regret.gang]) is not ReasonCode.NO_NODE_FITS:
         return regret
     gang = next(app for app in cluster.applications if app.name == regret.gang)
-    better_nodes = {cell.node for cell in regret.better}
+    better_nodes = {assignment.node for assignment in regret.better}
     devices = device_resources(node for node in cluster.nodes if node.name in better_nodes)
     wanted = [name for name in devices if any(group.min_resource.amount(name) for group in gang.task_groups)]
     if not wanted:
         return regret
-    pods = (pod for pod in (*cluster.running, *_started_pods(cluster, placement)) if pod.node in better_nodes)
+    pods = (pod for pod in (*cluster.running, *started_pods(cluster, placement)) if pod.node in better_nodes)
     shares = Counter((pod.node, name) for pod in pods for name in wanted if pod.resources.amount(name) % DEVICE)
     return replace(regret, may_need_other_cards=any(count > 1 for count in shares.values()))
 
@@ -114,7 +122,7 @@ def find_regrets(
         return Regrets()
     found = tuple(regrets_within(yardstick, best, order, Allowance(deadline, calls)))
     unexplained = abs(phase.bound - phase.value) - sum(regret.cost for regret in found)
-    return Regrets(found, unexplained, order.text, best_has_moves=bool(best.placement.moves))
+    return Regrets(found=found, unexplained=unexplained, order=order.text, best_has_moves=bool(best.placement.moves))
 
 
 def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, deadline: float) -> Iterator[Regret]:
@@ -135,16 +143,21 @@ def regrets_within(
     phase = standing.open_phase.name
     objectives = decisive(yardstick.objectives)
     kinds = without_resource(objectives)
-    if (objective := phase.partition(" ")[0]) not in kinds:
+    objective, _, _ = phase.partition(" ")  # a phase's name may go on with its priority or its resource
+    if objective not in kinds:
         return
     objectives = objectives[: kinds.index(objective) + 1]
     if not set(without_resource(objectives)) <= set(_SUMS_OVER_GANGS):
         return
-    search = _Search(yardstick, yardstick.start, order, objectives, phase, allowance)
+    search = _Bisection(yardstick, yardstick.start, order, objectives, phase, allowance)
     try:
         # No decision about a gang is to blame for what only a move of running pods gains.
-        whole = search.solve(0) if best.placement.moves else _Rest(0, _loss(standing, phase), best.placement)
-        yield from search.between(whole, _Rest(len(search.gangs), 0, yardstick.start))
+        if best.placement.moves:
+            nothing_fixed = search.solve(0)
+        else:
+            nothing_fixed = _Continuation(fixed=0, loss=_loss(standing, phase), best=best.placement)
+        all_fixed = _Continuation(fixed=len(search.gangs), loss=0, best=yardstick.start)
+        yield from search.between(nothing_fixed, all_fixed)
     except (_Undecided, ProblemTooLarge):
         return
 
@@ -154,7 +167,7 @@ class _Undecided(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class _Rest:
+class _Continuation:
     """After ``fixed`` decisions, the placement ``best`` of the other gangs beats the policy's by ``loss``."""
 
     fixed: int
@@ -163,26 +176,28 @@ class _Rest:
 
 
 def _loss(standing: Standing, phase: str) -> int:
-    """A phase is missing if no gang of its priority is left."""
-    names = [each.name for each in standing.best]
-    if phase not in names:
+    """Return by how much the optimum beats the policy in a phase."""
+    names = [solved.name for solved in standing.best]
+    if phase not in names:  # no gang of its priority is left
         return 0
     position = names.index(phase)
-    if not all(each.proven for each in standing.best[: position + 1]):
+    if not all(solved.proven for solved in standing.best[: position + 1]):
         raise _Undecided
     best = standing.best[position]
     return best.sign * (best.value - standing.policy[position].value)
 
 
-def _cells(placement: Placement, gang: str) -> tuple[Assignment, ...]:
-    return tuple(cell for cell in placement.assignments if cell.application == gang)
+def _assignments(placement: Placement, gang: str) -> tuple[Assignment, ...]:
+    return tuple(assignment for assignment in placement.assignments if assignment.application == gang)
 
 
 def _flavors(placement: Placement, gang: str) -> tuple[str, ...]:
     return tuple(sorted({reserved.flavor for reserved in placement.flavors if reserved.application == gang}))
 
 
-class _Search:
+class _Bisection:
+    """The search in the policy's ``placement``, for one ``phase``. ``gangs`` are in the order of its decisions."""
+
     def __init__(
         self,
         yardstick: Yardstick,
@@ -202,16 +217,18 @@ class _Search:
         self._has_regret = False
         self._seconds_per_call: list[float] = []
         waiting = order_of_submission(self._cluster).gangs
-        self.gangs = list(dict.fromkeys((*filter(set(waiting).__contains__, order.gangs), *waiting)))
+        is_waiting = set(waiting)
+        in_known_order = [gang for gang in order.gangs if gang in is_waiting]
+        self.gangs = list(dict.fromkeys((*in_known_order, *waiting)))
 
-    def between(self, low: _Rest, high: _Rest) -> Iterator[Regret]:
+    def between(self, low: _Continuation, high: _Continuation) -> Iterator[Regret]:
         """Yield the regrets among the decisions that ``high`` fixes and ``low`` does not."""
         if low.loss == high.loss:
             return
         while low.fixed < high.fixed - 1 and self._agrees(low.best, self.gangs[low.fixed]):
             low = replace(low, fixed=low.fixed + 1)
         if not self._has_regret and self._can_bisect(high.fixed - low.fixed):
-            self._allowance.calls = max(self._allowance.calls, 1)
+            self._allowance.calls = max(self._allowance.calls, 1)  # the first regret may exceed the allowance
         if low.fixed == high.fixed - 1:
             yield from self._regrets(low, high)
             self._has_regret = True
@@ -225,25 +242,37 @@ class _Search:
         yield from self.between(middle, high)
 
     def _can_bisect(self, decisions: int) -> bool:
+        """Return whether a bisection of so many decisions can end by the deadline."""
         needed = (decisions.bit_length() - 1) * min(self._seconds_per_call, default=0)
         return time.monotonic() + needed < self._allowance.deadline
 
     def _agrees(self, best: Placement, gang: str) -> bool:
         """Return whether ``best`` makes the same decision, which therefore loses nothing."""
-        own, other = ([each for each in side.flavors if each.application == gang] for side in (self._placement, best))
-        return _cells(best, gang) == _cells(self._placement, gang) and (not own or own == other)
+        own = [quota for quota in self._placement.flavors if quota.application == gang]
+        other = [quota for quota in best.flavors if quota.application == gang]
+        return _assignments(best, gang) == _assignments(self._placement, gang) and (not own or own == other)
 
-    def _regrets(self, before: _Rest, after: _Rest) -> Iterator[Regret]:
-        """An admission can be wrong, and its nodes can make it worse. Each then has its part of the cost."""
+    def _regrets(self, before: _Continuation, after: _Continuation) -> Iterator[Regret]:
+        """Yield what is wrong with the one decision between two continuations.
+
+        An admission can be wrong, and its nodes can make it worse. Each then has its part of the cost.
+        """
         gang = self.gangs[before.fixed]
 
         def regret(kind: Mistake, cost: int, better: Placement) -> Regret:
-            cells = _cells(self._placement, gang), _cells(better, gang)
-            flavors = _flavors(self._placement, gang), _flavors(better, gang)
-            followers = len(set(better.admitted) - {gang})
-            earlier = _part(self._placement, set(self.gangs[: before.fixed]))
-            outcome = replace(_joined(earlier, better), evictions=self._evictions) if better.admitted else None
-            return Regret(gang, after.fixed, kind, cost, *cells, *flavors, followers=followers, outcome=outcome)
+            earlier = part_of(self._placement, set(self.gangs[: before.fixed]))
+            return Regret(
+                gang=gang,
+                position=after.fixed,
+                kind=kind,
+                cost=cost,
+                chosen=_assignments(self._placement, gang),
+                better=_assignments(better, gang),
+                chosen_flavors=_flavors(self._placement, gang),
+                better_flavors=_flavors(better, gang),
+                followers=len(set(better.admitted) - {gang}),
+                outcome=replace(joined(earlier, better), evictions=self._evictions) if better.admitted else None,
+            )
 
         if gang not in self._placement.admitted:
             yield regret(Mistake.REFUSAL, before.loss - after.loss, before.best)
@@ -251,86 +280,27 @@ class _Search:
         admitted = before if gang in before.best.admitted else self.solve(before.fixed, gang)
         if gang not in admitted.best.admitted or not after.loss <= admitted.loss <= before.loss:
             raise _Undecided
-        if cost := before.loss - admitted.loss:
-            yield regret(Mistake.ADMISSION, cost, Placement((), ()))
-        if cost := admitted.loss - after.loss:
-            yield regret(Mistake.NODES, cost, admitted.best)
+        if before.loss > admitted.loss:
+            yield regret(Mistake.ADMISSION, before.loss - admitted.loss, better=Placement((), ()))
+        if admitted.loss > after.loss:
+            yield regret(Mistake.NODES, admitted.loss - after.loss, better=admitted.best)
 
-    def solve(self, fixed: int, *admitting: str) -> _Rest:
+    def solve(self, fixed: int, *admitting: str) -> _Continuation:
         """Solve for the gangs after the first ``fixed``, of which those in ``admitting`` must start."""
         others = set(self.gangs[fixed:])
-        own = _part(self._placement, others)
+        own = part_of(self._placement, others)
         if not own.pending and depend_only_on_admission(self._objectives, self._cluster):
-            return _Rest(fixed, 0, own)
-        if not (seconds := self._allowance.take()):
+            return _Continuation(fixed, loss=0, best=own)
+        seconds = self._allowance.take()
+        if not seconds:
             raise _Undecided
-        decided = _part(self._placement, set(self.gangs[:fixed]))
-        cluster = _after(self._cluster, decided)
+        decided = part_of(self._placement, set(self.gangs[:fixed]))
+        cluster = after_decisions(self._cluster, decided)
         if validate(cluster, own):
             raise _Undecided
         yardstick = Yardstick(cluster, own, self._objectives, required=(self._required & others).union(admitting))
         best = yardstick.solve(time_limit=seconds).accepted()
         # Bound pods do not enforce their own affinity and spread, which the later gangs must keep too.
-        if validate(self._cluster, _joined(decided, best.placement)):
+        if validate(self._cluster, joined(decided, best.placement)):
             raise _Undecided
-        return _Rest(fixed, _loss(yardstick.standing(best), self._phase), best.placement)
-
-
-def _part(placement: Placement, gangs: set[str]) -> Placement:
-    admitted = tuple(name for name in placement.admitted if name in gangs)
-    return Placement(
-        tuple(cell for cell in placement.assignments if cell.application in gangs),
-        admitted,
-        dict.fromkeys(sorted(gangs.difference(admitted)), left_out(proven=False)),
-        flavors=tuple(each for each in placement.flavors if each.application in gangs),
-    )
-
-
-def _joined(first: Placement, second: Placement) -> Placement:
-    return Placement(
-        tuple(sorted((*first.assignments, *second.assignments))),
-        tuple(sorted((*first.admitted, *second.admitted))),
-        dict(sorted({**first.pending, **second.pending}.items())),
-        flavors=tuple(sorted((*first.flavors, *second.flavors))),
-    )
-
-
-def _after(cluster: Cluster, decided: Placement) -> Cluster:
-    """Return the cluster in which the admitted gangs of ``decided`` run, and its pending ones no longer wait."""
-    gangs = {app.name: app for app in cluster.applications}
-    gone = {*decided.admitted, *decided.pending}
-    known = {status.name for status in cluster.statuses}
-    # Kueue charges a reservation only to a gang that the cluster lists.
-    holders = sorted({each.application for each in decided.flavors} - known)
-    statuses = (GangStatus(gangs[name], GangState.RUNNING, required_pods(gangs[name])) for name in holders)
-    return replace(
-        with_reservations(cluster, decided.flavors, ()),
-        applications=tuple(app for app in cluster.applications if app.name not in gone),
-        running=(*cluster.running, *_started_pods(cluster, decided)),
-        statuses=(*cluster.statuses, *statuses),
-        system="" if cluster.system == "volcano" else cluster.system,  # its guarantees are in the maxima already
-    )
-
-
-def _started_pods(cluster: Cluster, placement: Placement) -> Iterator[RunningPod]:
-    gangs = {app.name: app for app in cluster.applications}
-    for cell in placement.assignments:
-        yield from _pods(gangs[cell.application], cell)
-
-
-def _pods(app: Application, cell: Assignment) -> Iterator[RunningPod]:
-    group = next(group for group in app.task_groups if group.name == cell.task_group)
-    for number in range(cell.count):
-        yield RunningPod(
-            f"{app.name}|{group.name}|{cell.node}|{number}",
-            cell.node,
-            app.queue,
-            group.pod_resource,
-            app.counts_as,
-            group.name,
-            app.priority,
-            group.neighbours,
-            app.namespace,
-            group.constraints,
-            app.user,
-        )
+        return _Continuation(fixed, loss=_loss(yardstick.standing(best), self._phase), best=best.placement)

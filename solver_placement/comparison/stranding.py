@@ -1,7 +1,12 @@
-"""What the running pods cost: the idle resources add up to room for a waiting gang, but the nodes do not.
+"""Finds the gangs that wait only because of where the running pods are. We call the idle resources *stranded* then.
 
-The other losses take the running pods as given. In a snapshot, however, most decisions of the scheduler are already
-bound, so this is the usual loss. `idle_room` counts, and `moves` asks the solver what would have to move.
+For example, two nodes of 8 GPUs each run one pod of 4. So 8 GPUs are idle, but a pod of 8 fits on neither node. Moving
+one running pod would let it start.
+
+losses.py takes the running pods as given. In a snapshot, however, most decisions of the scheduler are already bound, so
+this is the usual loss. A gang counts if its queue has quota, the idle resources *add up* to what it needs, and it would
+fit on the emptied nodes. That is judged at the end of the policy's run, or else at the gang's *turn*, the moment at
+which the policy tried it. idle_room.py does the counting, and moves.py asks the solver what would have to move.
 """
 
 # float: seconds only
@@ -43,6 +48,7 @@ class Stranding:
     shortage: Shortage | None
     """Why the first gang finds no room, if counting shows that."""
     plan: MovePlan
+    """The running pods to move so that the gangs start."""
     later_gangs: tuple[str, ...] = ()
     """The gangs that the policy starts after the turn of the first, if they leave too little. They do not count."""
     requeues: MovePlan | None = None
@@ -90,12 +96,12 @@ class StrandingSearch:
             return None
         first = repacking.gangs[gangs[0]]
         return Stranding(
-            resource,
-            self._idle.amount([repacking.gangs[gang] for gang in gangs], resource, turn.started),
-            tuple(gangs),
-            needed_by(first, resource),
-            self._idle.shortage(first, resource, turn.started),
-            plan,
+            resource=resource,
+            idle=self._idle.amount([repacking.gangs[gang] for gang in gangs], resource, turn.started),
+            gangs=tuple(gangs),
+            needed=needed_by(first, resource),
+            shortage=self._idle.shortage(first, resource, turn.started),
+            plan=plan,
             later_gangs=tuple(repacking.started[turn.started :]),
             requeues=self._requeues(plan, turn, resource, allowance.deadline) if self._moves_whole_jobs else None,
         )
@@ -105,11 +111,12 @@ class StrandingSearch:
         repacking = self._repacking
         if gang not in repacking.pending or cause_of(self._rules.reason(gang)) not in NO_ROOM:
             return None
-        if any(cell.application != gang for cell in repacking.placement.partial):
+        if any(assignment.application != gang for assignment in repacking.placement.partial):
             return None  # what other pending gangs hold would count as idle
         return self._idle.deficit(repacking.gangs[gang], self._losses.packing.resource)
 
     def _requeues(self, first: MovePlan, turn: Turn, resource: str, deadline: float) -> MovePlan:
+        """Slurm moves a pod by requeueing its whole job, so look for a plan that stops less than ``first``."""
         plan = partial(plan_moves, self._repacking, self._idle, turn, first.gangs, resource)
         cluster = self._repacking.cluster
         return stopping_less(first, cluster, resource, lambda jobs: plan(Allowance(deadline), kept_jobs=jobs))
@@ -127,16 +134,17 @@ class StrandingSearch:
             turn: Turn | None = repacking.end
             if not self._adds_up(gang, repacking.end):
                 turn = self._own_turn(gang, self._rules.turns(gang))
-            if turn and self._fits(repacking.gangs[gang], allowance):
+            if turn and self._fits_on_emptied_nodes(repacking.gangs[gang], allowance):
                 yield gang, turn
 
     def _own_turn(self, gang: str, turns: Sequence[Turn]) -> Turn | None:
-        """Later gangs may have taken the idle resources, because this one could not use them."""
-        turn = Turn(turns[0].started, turns[0].grown)
+        """Return the gang's first turn if enough was idle then. Later gangs may have taken what it could not use."""
+        turn = Turn(started=turns[0].started, grown=turns[0].grown)
         is_stranded = not turns[0].victims and self._adds_up(gang, turn) and self._lacks_room_alone(gang)
         return turn if is_stranded else None
 
     def _adds_up(self, gang: str, turn: Turn) -> bool:
+        """Return whether the gang has quota at a turn, and the nodes together have enough idle for it."""
         has_quota = not self._room.why_no_quota(gang, turn)
         return has_quota and self._idle.adds_up(self._repacking.gangs[gang], turn.started)
 
@@ -145,10 +153,10 @@ class StrandingSearch:
         cause = cause_of(self._rules.reason(gang))
         if cause is ReasonCode.USER_LIMIT or (cause not in NO_ROOM and self._repacking.cluster.settings.kueue):
             return False  # counting knows neither the limits of users nor Kueue's quota
-        is_first = not self._losses.is_order_assumed and Turn(0) in self._rules.turns(gang)
+        is_first = not self._losses.is_order_assumed and Turn(started=0) in self._rules.turns(gang)
         return is_first or gang in self._hopeless or not self._idle.has_places(self._repacking.gangs[gang], 0)
 
-    def _fits(self, gang: Application, allowance: Allowance) -> bool:
+    def _fits_on_emptied_nodes(self, gang: Application, allowance: Allowance) -> bool:
         """Return whether the gang is known to fit once the running pods have gone, except its own."""
         own = self._idle.own_pods(gang)
         shape = gang.queue, gang.task_groups, gang.topology, gang.composites, gang.min_members, own
@@ -171,7 +179,8 @@ def _is_plain(gang: Application) -> bool:
 
 
 def _solver_places(cluster: Cluster, allowance: Allowance) -> bool:
-    if not (seconds := allowance.take()):
+    seconds = allowance.take()
+    if not seconds:
         return False
     try:
         return bool(solve(cluster, time_limit=seconds, fewest_nodes=False).accepted().placement.admitted)

@@ -1,4 +1,13 @@
-"""Measures a policy against the optimum of the same question: the same objectives and the same evictions."""
+"""Measures a policy's placement against the optimum of the same question.
+
+A policy may change the question that it answers: it evicts pods, or its queues refuse some gangs outright. Comparing it
+with the optimum of the untouched cluster would then be unfair to one side. A ``Yardstick`` therefore gives the solver
+the cluster as the policy had it. If the policy evicts a pod of 4 GPUs for the gang ``train``, the solver gets those 4
+GPUs too, and must also start ``train``.
+
+Objectives are compared in order. The solver has one *phase* for each, or for ``priority`` one for each priority level.
+A phase has the value of a placement, and a bound that no placement can beat.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +31,7 @@ from solver_placement.solve import solve
 
 def fair_objectives(cluster: Cluster, *others: Cluster) -> tuple[str, ...]:
     """Return the objectives that the inputs ask for: priorities first, if the gangs of one differ in priority."""
-    has_priorities = any(len({app.priority for app in each.applications}) > 1 for each in (cluster, *others))
+    has_priorities = any(len({app.priority for app in given.applications}) > 1 for given in (cluster, *others))
     return ("priority", "nodes") if has_priorities else DEFAULT
 
 
@@ -74,7 +83,9 @@ class Standing:
     @property
     def falls_short(self) -> bool:
         """Whether a better placement was found."""
-        return [each.sign * each.value for each in self.policy] < [each.sign * each.value for each in self.best]
+        policy = [phase.sign * phase.value for phase in self.policy]
+        best = [phase.sign * phase.value for phase in self.best]
+        return policy < best
 
     @property
     def proven(self) -> bool:
@@ -113,62 +124,73 @@ class Yardstick:
         required: frozenset[str] = frozenset(),
     ) -> None:
         self.snapshot = cluster
+        """The cluster as the policy got it."""
         self.placement = placement
         self.objectives = with_resource(objectives, cluster)
+
         placeable = {app.name for app in cluster.applications} - set(placement.released)
-        self._refused = {n: why for n, why in placement.pending.items() if n in placeable and is_refusal(why)}
+        self._refused = {name: why for name, why in placement.pending.items() if name in placeable and is_refusal(why)}
         if self._refused:
-            cluster = replace(
-                cluster, applications=tuple(a for a in cluster.applications if a.name not in self._refused)
-            )
+            accepted = tuple(app for app in cluster.applications if app.name not in self._refused)
+            cluster = replace(cluster, applications=accepted)
+        without_refused = replace(
+            placement, pending={name: why for name, why in placement.pending.items() if name not in self._refused}
+        )
+
+        # Volcano's guarantees bind the solver only if the policy has kept them too.
         limited = with_guarantees(cluster)
-        if is_limited := limited is not cluster and not validate(limited, self._without_refused(placement)):
+        keeps_guarantees = limited is not cluster and not validate(limited, without_refused)
+        if keeps_guarantees:
             cluster = limited
-        self._reserved = tuple(each for each in placement.flavors if each.application not in placeable)
+
+        self._reserved = tuple(quota for quota in placement.flavors if quota.application not in placeable)
         if placement.evictions and not (placement.flavors or placement.released or needs_flavors(cluster)):
             # A policy without reservations frees quota pod by pod, as the queue tree does.
             cluster = replace(cluster, settings=replace(cluster.settings, kueue=None))
         self.cluster = with_reservations(after_evictions(cluster, placement), self._reserved, placement.released)
-        self.required = required | {each.preemptor for each in placement.evictions} & set(placement.admitted)
+        """The cluster as the solver gets it."""
+
+        preemptors = {eviction.preemptor for eviction in placement.evictions}
+        self.required = required | preemptors.intersection(placement.admitted)
         """The gangs that the optimum must admit."""
         self.key = (
             placement.evictions,
             placement.released,
             self.required,
             self._reserved,
-            (*self._refused,),
-            is_limited,
+            tuple(self._refused),
+            keeps_guarantees,
         )
         """Equal for placements that answer the same question."""
-        admitted = set(placement.admitted)
-        flavors = tuple(each for each in placement.flavors if each.application in admitted)
-        start = replace(self._without_refused(placement), evictions=(), partial=(), flavors=flavors, released=())
-        self.start = None if (placement.evictions or placement.partial) and validate(self.cluster, start) else start
-        """None if the placement needs a victim or an incomplete gang as the target of a pod affinity."""
-
-    def _without_refused(self, placement: Placement) -> Placement:
-        return replace(placement, pending={n: why for n, why in placement.pending.items() if n not in self._refused})
+        self.start = _as_start(without_refused, self.cluster)
+        """The placement as a solution for ``cluster``, from which the solver starts."""
 
     def solve(self, others: Iterable[Yardstick] = (), **options: Any) -> Solution:
-        """Solve the question, starting from this placement and from those ``others`` that answer it too."""
-        starts = [each.start for each in dict.fromkeys((self, *others)) if each.key == self.key and each.start]
-        # The plain question has faster methods than the general one.
-        names = DEFAULT if self.objectives == DEFAULT[:1] else self.objectives
-        options["fewest_nodes"] = names == self.objectives
-        best = solve(self.cluster, starts=starts, objectives=names, first=self.required, **options)
-        evicting = replace(best.placement, evictions=self.placement.evictions, released=self.placement.released)
-        flavors = tuple(sorted((*evicting.flavors, *self._reserved)))
-        return replace(
-            best,
-            placement=replace(evicting, flavors=flavors, pending={**evicting.pending, **self._refused}),
-            cluster=self.snapshot,
+        """Solve the question, starting from this placement and from those ``others`` that answer it too.
+
+        The result is for ``snapshot``: it has the policy's evictions, and its refused gangs are pending.
+        """
+        yardsticks = dict.fromkeys((self, *others))
+        starts = [yardstick.start for yardstick in yardsticks if yardstick.key == self.key and yardstick.start]
+        # Admission alone is asked as the default objectives without their tie-break, which have faster methods.
+        is_only_admission = self.objectives == DEFAULT[:1]
+        options["fewest_nodes"] = not is_only_admission
+        objectives = DEFAULT if is_only_admission else self.objectives
+        best = solve(self.cluster, starts=starts, objectives=objectives, first=self.required, **options)
+        placement = replace(
+            best.placement,
+            evictions=self.placement.evictions,
+            released=self.placement.released,
+            flavors=tuple(sorted((*best.placement.flavors, *self._reserved))),
+            pending={**best.placement.pending, **self._refused},
         )
+        return replace(best, placement=placement, cluster=self.snapshot)
 
     def standing(self, best: Solution) -> Standing:
         """Compare the placement with a result of ``solve``."""
         values = [value for name in decisive(self.objectives) for value in self._values(name)]
         own = tuple(replace(phase, value=value) for phase, value in zip(best.phases, values, strict=False))
-        return Standing(own, best.phases[: len(own)])
+        return Standing(policy=own, best=best.phases[: len(own)])
 
     def objective_gaps(self, best: Solution) -> tuple[ObjectiveGap, ...]:
         """Like ``standing``, for every objective, including a final ``nodes``."""
@@ -177,27 +199,42 @@ class Yardstick:
         for phase, value in zip(best.phases, values, strict=False):
             is_comparable = all(earlier.value == earlier.best for earlier in found)
             gap = replace(phase, value=value).gap if is_comparable else None
-            found.append(ObjectiveGap(phase.name, value, phase.value, phase.bound, gap))
+            found.append(ObjectiveGap(name=phase.name, value=value, best=phase.value, bound=phase.bound, gap=gap))
         return tuple(found)
 
     def _values(self, name: str) -> list[int]:
+        """Return the policy's value in each phase of one objective."""
         apps, admitted = self.cluster.applications, set(self.placement.admitted)
-        weights = dict.fromkeys(sorted({app.priority for app in apps}, reverse=True), 0)
+        weight_by_priority = dict.fromkeys(sorted({app.priority for app in apps}, reverse=True), 0)
         for app in apps:
-            weights[app.priority] += max(app.weight, 0) if app.name in admitted else 0
-        if name in ("admission", "priority"):
-            return [sum(weights.values())] if name == "admission" else list(weights.values())
+            weight_by_priority[app.priority] += max(app.weight, 0) if app.name in admitted else 0
+        if name == "admission":
+            return [sum(weight_by_priority.values())]
+        if name == "priority":
+            return list(weight_by_priority.values())
         if resource := counted_resource(name):
             barred = {app.name for app in apps if app.weight < 0}  # the solver never admits these
-            cells = tuple(cell for cell in self.placement.assignments if cell.application not in barred)
-            return [started_by(self.cluster, Placement(cells, ()), resource)]
+            assignments = tuple(
+                assignment for assignment in self.placement.assignments if assignment.application not in barred
+            )
+            return [started_by(self.cluster, Placement(assignments, ()), resource)]
         if name == "moves":  # a packing would not show that two equal pods have changed places
             return [len(self.placement.moves)]
         if name == "nodes" and "moves" not in self.objectives:
             return [self.placement.nodes_used()]
+        # The other objectives are defined on the solver's own form of a placement, a packing.
         from solver_placement.classes.question import Question
         from solver_placement.objectives.names import goals_of
 
         question = Question(Offer(self.cluster), self.objectives)
         packing = question.pack(self.placement)
         return [goal.value(packing) for goal in goals_of(name, question)]
+
+
+def _as_start(placement: Placement, cluster: Cluster) -> Placement | None:
+    """Keep only the admitted gangs. Return None if they need a victim or an incomplete gang for a pod affinity."""
+    admitted = set(placement.admitted)
+    flavors = tuple(quota for quota in placement.flavors if quota.application in admitted)
+    start = replace(placement, evictions=(), partial=(), flavors=flavors, released=())
+    has_lost_pods = placement.evictions or placement.partial
+    return None if has_lost_pods and validate(cluster, start) else start
