@@ -1,4 +1,12 @@
-"""The order of a policy's decisions, and the state of the cluster whenever it tried a gang in vain."""
+"""The order of a policy's decisions, and the state of the cluster whenever it tried a gang in vain.
+
+A final placement does not show whether a pending gang ever had a chance, since later gangs may have filled the room. So
+we record its *turns*: the moments at which the policy tried it, each with what took up room then. If a policy starts
+``a``, fails on ``b`` and starts ``c``, the order is a, b, c, and ``b`` has the one turn ``Turn(started=1)``.
+
+``TurnRecorder`` follows a scheduler's own steps. For a policy that reports none, ``with_turns`` assumes that it decides
+about one whole gang after the other. A *cell* is an ``Assignment``: the pods of one task group on one node.
+"""
 
 from __future__ import annotations
 
@@ -77,18 +85,25 @@ class TurnRecorder:
         self._needing_company = {
             app.name for app in cluster.applications if any(company(group.neighbours) for group in app.task_groups)
         }
+        """The gangs with pod affinity or spread, for which another pod's arrival can make room."""
         self._admitted = set(placement.admitted)
         self._cells = cells_by_gang((*placement.assignments, *placement.partial))
+
+        # The result
         self._order: dict[str, None] = {}
         self._turns: dict[str, list[Turn]] = {}
+
+        # The present moment, as the fields of a ``Turn``
         self._started: set[str] = set()
         self._grown: frozenset[str] = frozenset()
         self._held = Counter[tuple[str, str, str]]()
+        """By gang, task group and node, the pods of gangs that have not started."""
         self._quota_holders: frozenset[str] = frozenset()
         self._victims = _victims_by_cause(cluster, placement)
         # A gang asks again for the pods that it loses, so they must not also be in its way.
         self._own_pods = {gang: {pod.name for pod in pods} for gang, pods in cluster.pods_by_gang().items()}
         self._failed_since_release: set[str] = set()
+        """The gangs that have had a turn since room was last freed."""
 
     def start(self, gang: str) -> None:
         """An admitted gang takes its place in the order."""
@@ -149,12 +164,13 @@ class TurnRecorder:
             return
         self._failed_since_release.add(gang)
         self._order.setdefault(gang)
+        later_victims = frozenset(pod for pods in self._victims.values() for pod in pods)
         turn = Turn(
-            len(self._started),
-            self._grown,
-            frozenset(Assignment(*key, count) for key, count in self._held.items() if key[0] != gang),
-            self._quota_holders - {gang},
-            frozenset(pod for pods in self._victims.values() for pod in pods) - self._own_pods.get(gang, set()),
+            started=len(self._started),
+            grown=self._grown,
+            held_pods=frozenset(Assignment(*key, count) for key, count in self._held.items() if key[0] != gang),
+            quota_holders=self._quota_holders - {gang},
+            victims=later_victims - self._own_pods.get(gang, set()),
         )
         turns = self._turns.setdefault(gang, [])
         if turn not in turns and (needs_company or not any(earlier.is_as_easy_as(turn) for earlier in turns)):
