@@ -16,6 +16,7 @@ from reference.schedulers.volcano.api import TaskStatus
 from reference.schedulers.volcano.options import Edition
 from reference.schedulers.volcano.plugins.shares import Claim, deserved_shares
 from reference.schedulers.volcano.scheduler import Scheduler
+from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.statement import Statement, Step, StepKind
 from reference.validate import validate
 from tests.helpers.reference.strategies import clusters
@@ -86,8 +87,7 @@ def test_a_discarded_statement_leaves_no_trace(case: Case, data: st.DataObject) 
     assert (picture(scheduler), _orders(session)) == (before, orders)
 
 
-def _orders(session: object) -> object:
-    assert hasattr(session, "job_key")
+def _orders(session: Session) -> object:
     return (
         [session.orders.job_key(job) for job in session.jobs.values()],
         [session.votes.overused(q) for q in session.queues if _has_jobs(session, q)],
@@ -96,8 +96,8 @@ def _orders(session: object) -> object:
     )
 
 
-def _has_jobs(session: object, queue: str) -> bool:
-    return any(job.queue == queue for job in session.jobs.values())  # type: ignore[attr-defined]
+def _has_jobs(session: Session, queue: str) -> bool:
+    return any(job.queue == queue for job in session.jobs.values())
 
 
 @settings(max_examples=example_count(25))
