@@ -65,6 +65,7 @@ REPEATABLE = (
 NEED_AN_EMPTY_DIRECTORY = (
     "check yunikorn queues=two_leaves --manifests out",
     "review cluster.json --fixes out",
+    f"review {EXAMPLES}/no-jobs-yet --draws 2 --workload out",
     "example reservation out",
 )
 ONLY_READ = {
