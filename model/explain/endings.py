@@ -106,6 +106,8 @@ class _Endings:
         evidence = replace(self._evidence(claim, f"{claim.name} is violated {place}", facts, [{}]), place=heading)
         # An invariant may demand that some action is enabled. Then the cause is what blocks that action.
         demands = [] if is_step else demands_in(facts)
+        if len(demands) > 1 and any(fact.kind is Kind.MORE for fact in facts):
+            return Ending(evidence, self._many_demands(claim, heading, facts))
         calls = self._blocked(demanded_calls(demands, self._run.semantics), self._last, _elements(facts))
         waiting = list(blocked_lines(calls, history=self._since))
         if waiting and (demand := _sole_any_enabled(demands)):
@@ -113,6 +115,17 @@ class _Endings:
             but = f" but {', '.join(demand.but)}" if demand.but else ""
             return Ending(evidence, _block(heading, told) + _block(f"No action can help{but}", waiting), is_stuck=True)
         return Ending(evidence, _block(heading, [*(self._with_history(facts) or evidence.reasons), *waiting]))
+
+    def _many_demands(self, claim: Property, heading: str, facts: list[Fact]) -> tuple[Reason, ...]:
+        """The ``facts`` list only the first calls that would do, so we look at all of them for the closest."""
+        all_facts = self._run.reasoner(self._last, is_thorough=True).facts(claim.condition, {})
+        demanded = demanded_calls(demands_in(all_facts), self._run.semantics)
+        calls = self._blocked(demanded, self._last, blamed=())
+        waiting = list(blocked_lines(calls, history=self._since))
+        if not waiting:
+            return _block(heading, self._with_history(facts))
+        told = self._with_history([fact for fact in facts if fact.kind not in (Kind.ENABLED, Kind.MORE)])
+        return _block(heading, told) + _block("Of the calls that it asks for, this comes closest", waiting)
 
     def lost_goal(self, claim: Property) -> Ending:
         """No run can reach a goal any more. Only its lost parts are told, as others may still come true."""

@@ -17,7 +17,7 @@ from gangproof.designs.diff.runs import (
     inclusion_blocks,
     still_failing_briefly,
 )
-from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Patch, Status, Table
+from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Medium, Only, Patch, Status, Table
 from gangproof.output.text import counted
 from model.difference import Difference
 from model.difference.result import NO_EFFECT, Trend
@@ -138,10 +138,16 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
 
 def _below_headline(found: Diffed) -> Iterator[Block]:
     if found.broken_scopes:
-        yield Code(f"To repeat it: {found.broken_scopes[0].command}")
+        yield _repetition(found.broken_scopes[0].command)
     yield extent(found)
     if found.drawn is not None:
-        yield Code(f"To repeat it: {found.drawn.command}")
+        yield _repetition(found.drawn.command)
+
+
+def _repetition(command: str) -> Lines:
+    """A comment's reader copies the whole block of code, so there it has only the command."""
+    one_line = Code(f"To repeat it: {command}")
+    return Lines([Only(~Medium.COMMENT, [one_line]), Only(Medium.COMMENT, ["To repeat it:", Code(command)])])
 
 
 def _scope_rows(found: Difference) -> Iterator[tuple[str, ...]]:
