@@ -208,6 +208,7 @@ _BREAKING = View(
     setting=At("settings.found", _SETTING),
     refuted=each("settings.refuted", _SETTING),
     settings_timed_out="settings.timed_out",
+    untried="settings.untried",
 )
 _DRAWS = View(
     "Draws",

@@ -66,6 +66,8 @@ def setting_blocks(search: SettingSearch, *, verbose: bool = False) -> Iterator[
         yield "No setting that was tried removes it."
     else:
         yield "None of the usual settings applies to it."
+    if not search.found:
+        yield from search.untried
     if not (search.found or search.timed_out):
         yield Hint(command="To search for changes of the jobs, review their manifests with --fixes DIR")
     shown = search.refuted if verbose else () if search.found else search.refuted[:_LISTED]

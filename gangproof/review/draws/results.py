@@ -52,6 +52,8 @@ class SettingSearch:
     found: TriedSetting | None = None
     refuted: tuple[TriedSetting, ...] = ()
     timed_out: bool = False
+    untried: tuple[str, ...] = ()
+    """A sentence for each usual remedy that the input lacks something for."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -84,6 +84,7 @@ class SettingsTrials:
         self._new_drawer, self._count = new_drawer, count
         self._remedies = remedies_of(judge.source.cluster)
         self._documents = {origin(root.document) for root in judge.source.collection.documents}
+        self._untried: list[str] = []
 
     def search(self, workload: Workload) -> SettingSearch:
         """Return the first setting with no violation. Failing that, return one that leaves only a milder flaw."""
@@ -103,6 +104,7 @@ class SettingsTrials:
             found=self._with_patches(found) if found else None,
             refuted=tuple(map(_in_words, refuted)),
             timed_out=timed_out,
+            untried=tuple(dict.fromkeys(self._untried)),
         )
 
     def _trials(self, workload: Workload) -> Iterator[_Trial]:
@@ -155,6 +157,7 @@ class SettingsTrials:
         causes = {gang: Reason.of(why) for violation in result.violations for gang, why in violation.reasons.items()}
         scope = Scope(judge.source_with(workload), result.question, causes, result.queues, result.resources)
         remedies = self._remedies(scope)
+        self._untried += remedies.untried()
         options = []
         for remedy in (*remedies.all(), *([setting] for setting in remedies.safeguards())):
             changes = [setting.at(max(setting.guess, 1)) for setting in remedy]
