@@ -157,8 +157,8 @@ def table_options(command: Command) -> Command:
         "--nodes",
         multiple=True,
         metavar="FILE|COUNT:SIZE",
-        help="Nodes for a table of jobs: a table, the output of scontrol or sinfo, or groups such as "
-        "16:gpu=8,cpu=96,memory=768Gi. Repeat it to add groups.",
+        help="Nodes for a table of jobs, or for queues without Nodes: a table, the output of scontrol or sinfo, "
+        "or groups such as 16:gpu=8,cpu=96,memory=768Gi. Repeat it to add groups.",
     )
     return nodes(
         column_option("Read any table as the jobs, such as with members=workers,gpus=n. nodes.gpus=n maps the nodes.")(

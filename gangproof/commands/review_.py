@@ -19,6 +19,7 @@ from gangproof.commands.options import (
     policy_options,
     single_option,
     system_option,
+    table_options,
     without_default_limits,
 )
 from gangproof.commands.terminal import print_result
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
 
 @click.command("review")
 @cluster_input
+@table_options
 @click.option(
     "-o",
     "--output",
@@ -109,6 +111,7 @@ def command(
     Verification asks whether gangs can deadlock, run below their minimum or never start, and whether quotas hold.
 
     If the input has no gangs, the review draws workloads, and looks for one that breaks the configuration.
+    For a cluster that is only planned, give its queues and --nodes.
 
     Two paths that are each a whole input are compared as BEFORE and AFTER. With --fail-on-regression, --junit and
     --sarif report each regression.

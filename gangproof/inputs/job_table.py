@@ -38,13 +38,14 @@ def with_table(
     """Return the cluster of a table of jobs, or else that of ``source``. Use it within ``pipes_read_once``."""
     has_nodes = is_given(nodes)
     parts = parts_of(source, columns, expects_jobs=has_nodes or bool(columns))
+    if parts.cluster and has_nodes:
+        planned, columns = _with_nodes(parts.cluster, nodes, columns, system)
+        parts = replace(parts, cluster=planned)
     if parts.jobs is None:
         assert parts.cluster is not None
-        if has_nodes or columns:
-            _refuse_options_of_tables(parts.paths)
+        if columns:
+            _refuse_columns(parts.paths)
         return parts.cluster
-    if parts.cluster and has_nodes:
-        raise UsageError("`nodes` takes the place of a cluster; leave out one of them")
     if not (parts.cluster or has_nodes):
         raise UsageError(
             f"{parts.jobs.file} is a table of jobs, which needs nodes; add `nodes` {_EXAMPLE}, or a cluster"
@@ -89,12 +90,27 @@ def paths_with_table(
 # The functions below import the readers of traces, which manifests need not load.
 
 
-def _refuse_options_of_tables(paths: tuple[str, ...]) -> None:
+def _with_nodes(
+    cluster: Input, nodes: Nodes, columns: Mapping[str, str] | None, system: str | None
+) -> tuple[list[str], dict[str, str]]:
+    """Return the paths of a cluster that has got its ``nodes``, and the ``columns`` that are left for the jobs."""
+    from gangproof.inputs.node_reading import refuse_slurms_output, split_columns
+    from gangproof.inputs.planned_nodes import with_planned_nodes
+
+    paths = paths_of(cluster)
+    refuse_slurms_output(paths)
+    of_jobs, of_nodes = split_columns(columns)
+    if manifests := cluster_in(nodes):
+        return [*paths, *paths_of(manifests)], dict(columns or {})
+    return with_planned_nodes(paths, nodes, of_nodes, system), of_jobs
+
+
+def _refuse_columns(paths: tuple[str, ...]) -> None:
     from gangproof.inputs.node_reading import refuse_slurms_output
 
     refuse_slurms_output(paths)
     given = paths[0] if paths else "a cluster"
-    raise UsageError(f"`nodes` and `columns` need a table of jobs, such as a CSV file, but got {given}")
+    raise UsageError(f"`columns` needs a table of jobs, such as a CSV file, but got {given}")
 
 
 @collector_paused()

@@ -12,6 +12,7 @@ import datetime
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from typing import Any, TypeGuard
 
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster, Effect
@@ -24,6 +25,19 @@ def is_object(given: object) -> bool:
     if not isinstance(given, Mapping):
         return False
     return "apiVersion" in given or "gangproof" in given or given.keys() >= {"kind", "metadata"}
+
+
+def is_one_file(given: object) -> TypeGuard[Sequence[Mapping[str, Any]]]:
+    """Return whether this is a list of objects that one file could have, and so no two versions of one."""
+    if not (isinstance(given, list | tuple) and given and all(map(is_object, given))):
+        return False
+    return len(set(map(_identity, given))) == len(given)
+
+
+def _identity(given: Mapping[str, Any]) -> str:
+    metadata = given.get("metadata")
+    names = [metadata.get("namespace"), metadata.get("name")] if isinstance(metadata, Mapping) else []
+    return repr([given.get("kind"), *names])
 
 
 def name_of_objects(objects: Sequence[object], name: str = "objects") -> str:

@@ -14,7 +14,7 @@ from typing import Final
 import reference.manifests
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.loading import Input, Loaded, paths_of
-from gangproof.inputs.objects import name_of_objects
+from gangproof.inputs.objects import is_one_file, name_of_objects
 from gangproof.inputs.placement_settings import with_setting
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster, Effect
@@ -45,8 +45,10 @@ def config_of(options: Mapping[str, object] | None) -> str | None:
         return None
     if isinstance(config, Mapping):
         return name_of_objects([config], CONFIG)
+    if is_one_file(config):
+        return name_of_objects(config, CONFIG)
     if not isinstance(config, str | os.PathLike) or config == "":
-        raise UsageError(f"the option config must be the path of a file, or its content as a mapping, not {config!r}")
+        raise UsageError(f"the option config must be the path of a file, or its mapping or objects, not {config!r}")
     return str(os.fspath(config))
 
 

@@ -14,6 +14,7 @@ from gangproof.inputs.kinds import Nodes, Table, cluster_in, parts_of, table_tex
 from gangproof.inputs.loading import Input, JobTable, Loaded, pieces_of, reading
 from gangproof.inputs.node_reading import node_table, refuse_node_columns, split_columns
 from gangproof.inputs.objects import name_of_objects
+from gangproof.inputs.planned_nodes import with_planned_nodes
 from gangproof.inputs.setups import Setups
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
@@ -122,7 +123,8 @@ def read_inputs(
         refuse_node_columns(node_columns)
     source, jobs = _cluster_and_jobs(cluster, trace, columns, expects_trace=has_nodes or bool(columns))
     if source is not None and has_nodes:
-        raise UsageError("`nodes` takes the place of a cluster; to use the cluster's queues, give it Nodes instead")
+        source = with_planned_nodes(source, nodes, node_columns, system)
+        has_nodes = False  # they are now part of the cluster
     loaded = None if source is None else _loaded(source, system, has_trace=jobs is not None)
     if not loaded and system is not None:
         raise UsageError("`system` needs a cluster; for a trace alone, name a policy")

@@ -6,9 +6,11 @@ import itertools
 import math
 import os
 import re
+import zlib
 from collections.abc import Mapping
 from typing import Final, TypeAlias, TypeVar
 
+from gangproof.inputs.objects import is_one_file
 from gangproof.runtime.arguments import names_of, option_value, value_text
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.ranges import expanded
@@ -28,7 +30,7 @@ def settings_of(policy: PolicyWithOptions | None) -> list[Setting]:
     grid: dict[str, list[object]] = {}
     if isinstance(policy, tuple):
         policy, options = policy
-        grid = {name: list(each) if isinstance(each, list | range) else [each] for name, each in options.items()}
+        grid = {name: _values_in(given) for name, given in options.items()}
     elif not isinstance(policy, str) or _is_one_name(policy):
         return [(policy, {})]
     elif "=" not in policy:
@@ -45,6 +47,11 @@ def settings_of(policy: PolicyWithOptions | None) -> list[Setting]:
     if not 1 <= (count := math.prod(map(len, grid.values()))) <= MAX_SETTINGS:
         raise UsageError(f"the options of a policy must have 1 to {MAX_SETTINGS:,} combinations, not {count:,}")
     return [(policy, dict(zip(grid, values, strict=True))) for values in itertools.product(*grid.values())]
+
+
+def _values_in(given: object) -> list[object]:
+    """A list of Kubernetes objects is one configuration."""
+    return list(given) if isinstance(given, list | range) and not is_one_file(given) else [given]
 
 
 def _is_one_name(text: str) -> bool:
@@ -67,4 +74,11 @@ def one_setting(policy: P, options: Mapping[str, object] | None) -> tuple[P | st
 
 def setting_text(options: Mapping[str, object]) -> str:
     """Return a policy's own options as on the command line."""
-    return ":".join(f"{name}={value_text(value)}" for name, value in options.items())
+    return ":".join(f"{name}={option_text(name, value)}" for name, value in options.items())
+
+
+def option_text(name: str, value: object) -> str:
+    """A configuration in memory is too long for a label, so it gets a checksum that tells it from the others."""
+    if name == "config" and (isinstance(value, Mapping) or is_one_file(value)):
+        return f"<{zlib.crc32(repr(value).encode()):08x}>"
+    return value_text(value)

@@ -108,7 +108,8 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     if system is System.RAY:
         return _ray(paths, title)
     if not result.cluster.nodes:
-        raise _NoNodes("the input has no Node: add the output of `kubectl get nodes -o yaml`", "", paths[0])
+        advice = "add the output of `kubectl get nodes -o yaml`, or describe them, as in --nodes 16:gpu=8"
+        raise _NoNodes(f"the input has no Node: {advice}", "", paths[0])
     warnings, findings = tuple(map(str, result.warnings)), cluster_findings(result, paths[0])
     places = _GangPlaces(result)
     return Subject(

@@ -143,9 +143,8 @@ class _Reader:
             self._collection.tables.append(table)
         elif is_named:
             columns = f"{', '.join(NODE_COLUMNS)}; or {', '.join(POD_COLUMNS)}"
-            raise ManifestError(
-                f"the table is not an openb node list or pod list, which have the columns {columns}", "", file, 1
-            )
+            problem = f"the table is not an openb node list or pod list, which have the columns {columns}"
+            raise ManifestError(f"{problem}. Give any other table of nodes with --nodes", "", file, 1)
         else:
             self._notices.add_general("skipping a table that is not an openb node list or pod list", file)
         return table is not None

@@ -17,11 +17,11 @@ from gangproof.placements.over_time.result import (
     is_same_problem,
 )
 from gangproof.placements.over_time.running import Outcome, Task, Workers, run_seeds
-from gangproof.placements.policy_grid import PolicyWithOptions, Setting, setting_text, settings_of
+from gangproof.placements.policy_grid import PolicyWithOptions, Setting, option_text, setting_text, settings_of
 from gangproof.placements.simulate.api import write_jobs
 from gangproof.placements.simulate.choice import OPTIMAL, OVER_TIME, Choice, knows_durations
 from gangproof.placements.simulate.needs_model import starts_from_snapshot
-from gangproof.runtime.arguments import StrPath, check_limits, value_text
+from gangproof.runtime.arguments import StrPath, check_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs
 from gangproof.runtime.progress import counting, shows_progress
@@ -36,7 +36,7 @@ MAX_SEEDS = 10_000
 @shows_progress(counting("runs"))
 def compare_over_time(
     cluster: Input | Table | None = None,
-    policies: PolicyLike | Iterable[PolicyWithOptions] | None = None,
+    policies: PolicyLike | Iterable[PolicyWithOptions] | Mapping[str, PolicyWithOptions] | None = None,
     *,
     trace: Jobs | None = None,
     settings: StrPath | Mapping[str, object] | None = None,
@@ -62,18 +62,26 @@ def compare_over_time(
 
     ``order`` and ``strict`` apply to the policies that have them, and ``options`` to all but ``optimal``. A policy has
     its own options as ``"easy:backfill=none,any"`` or ``("easy", {"backfill": ["none", "any"]})``, with a row for each
-    combination. The option ``config`` names a file that replaces a reference scheduler's configuration.
+    combination. The option ``config`` is a file, or its objects, and replaces a reference scheduler's configuration.
+    A dictionary such as ``{"today": "kueue", "strict": "kueue:config=strict.yaml"}`` gives each row a name.
     Such grids and several seeds run on a ``backend`` of `sweep`. ``progress`` gets the finished and the
     total number of runs. The other arguments are those of `simulate_cluster`.
     """
     check_limits(time_limit=time_limit, steps_per_second=steps_per_second, workers=workers)
     if not (hasattr(seeds, "__index__") and 1 <= seeds <= MAX_SEEDS):
         raise UsageError(f"`seeds` must be an integer from 1 to {MAX_SEEDS:,}, not {seeds!r}")
-    given = [policies] if isinstance(policies, str) or not isinstance(policies, Iterable) else list(policies)
+    given: list[PolicyWithOptions | None]
+    if isinstance(policies, Mapping):
+        given = list(policies.values())
+        labels = list(map(str, policies))
+        grid = list(map(_only_setting, labels, given))
+    else:
+        given = [policies] if isinstance(policies, str) or not isinstance(policies, Iterable) else list(policies)
+        labels = []
+        grid = [setting for policy in given for setting in settings_of(policy)]
+        grid = [setting for number, setting in enumerate(grid) if setting not in grid[:number]]
     if not given:
         raise UsageError("no policy; name at least one")
-    grid = [setting for each in given for setting in settings_of(each)]
-    grid = [each for number, each in enumerate(grid) if each not in grid[:number]]
     names = [policy_name(policy, *OVER_TIME) for policy, _ in grid]
     choices = list(map(with_own_options, _choices(names, Choice(None, options, order, strict, time_limit)), grid))
     check_outputs(
@@ -86,12 +94,15 @@ def compare_over_time(
     is_grid = len(grid) > len(given)
     for number in _other_questions(read, reads):
         setting = _setting(choices[number], reads[number])
-        note = f"with {setting_text(setting)}, {names[number] or 'the scheduler'} has other quotas or rules"
+        variant = f"in {labels[number]!r}" if labels else f"with {setting_text(setting)}"
+        note = f"{variant}, {names[number] or 'the scheduler'} has other quotas or rules"
         warnings.append(f"{note}, and so its own optimum" if OPTIMAL in names else note)
         if OPTIMAL in names:
             grid.append((OPTIMAL, setting))
             choices.append(choices[names.index(OPTIMAL)])
             reads.append(reads[number])
+            if labels:
+                labels.append(f"{OPTIMAL} for {labels[number]}")
     may_replay = not any(knows_durations(each.policy) for each in choices)
     is_live = any(starts_from_snapshot(*each, may_replay=may_replay) for each in zip(reads, choices, strict=True))
     firsts = [
@@ -106,9 +117,18 @@ def compare_over_time(
     results = [[(outcome.sample, outcome.whole) for outcome in outcomes] for outcomes in by_policy]
     found = compared(read, results, tuple(outcome.sample.seed for outcome in by_policy[0]), warnings, reads)
     labelled = tuple(_labelled(policy, own) for policy, (_, own) in zip(found.policies, grid, strict=True))
+    if labels:
+        labelled = tuple(replace(policy, given_label=label) for policy, label in zip(labelled, labels, strict=True))
     if jobs_csv is not None:
         write_jobs(jobs_csv, _labelled_jobs(labelled, by_policy))
     return replace(found, policies=labelled)
+
+
+def _only_setting(label: str, policy: PolicyWithOptions | None) -> Setting:
+    first, *others = settings_of(policy)
+    if others:
+        raise UsageError(f"{label!r} names {len(others) + 1} policies or settings; give each a name of its own")
+    return first
 
 
 def _labelled_jobs(policies: Sequence[PolicyOverTime], by_policy: Sequence[Sequence[Outcome]]) -> Iterator[JobRow]:
@@ -135,7 +155,7 @@ def _setting(choice: Choice, read: SimulationInput) -> dict[str, object]:
 
 def _labelled(row: PolicyOverTime, own: Mapping[str, object]) -> PolicyOverTime:
     if row.policy == OPTIMAL:  # it has no options, but may have the input of a policy that has
-        row = replace(row, first=replace(row.first, options={name: value_text(own[name]) for name in own}))
+        row = replace(row, first=replace(row.first, options={name: option_text(name, own[name]) for name in own}))
     return replace(row, own_options=tuple(name for name in own if name in row.first.options))
 
 

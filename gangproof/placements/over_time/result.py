@@ -85,11 +85,12 @@ class PolicyOverTime:
     """The rules of the input that this policy ignores. Other rows may keep them."""
     queue_names: Mapping[str, str] = field(default_factory=dict, repr=False)
     """For each queue that its configuration has moved, such as into a cohort, the name under the first policy."""
+    given_label: str = ""
 
     @property
     def label(self) -> str:
-        """The policy with its own options and its flags."""
-        return self.first.label_with(self.own_options)
+        """The name that the caller gave it, or else the policy with its own options and its flags."""
+        return self.given_label or self.first.label_with(self.own_options)
 
     def shared_name(self, queue: str) -> str:
         """Return the name that one of its queues has in the whole comparison."""

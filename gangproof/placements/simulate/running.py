@@ -9,11 +9,11 @@ from dataclasses import replace
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.setups import unread_settings, without_config
 from gangproof.inputs.simulation_input import SimulationInput
+from gangproof.placements.policy_grid import option_text
 from gangproof.placements.simulate.choice import Choice, knows_durations
 from gangproof.placements.simulate.needs_model import starts_from_snapshot
 from gangproof.placements.simulate.result import Simulated
 from gangproof.placements.simulate.start import Start, start_of
-from gangproof.runtime.arguments import value_text
 from reference.errors import sample
 from reference.external.runs import monitored
 from reference.framework import Policy, get_policy
@@ -42,7 +42,7 @@ def run_policy(
     began = time.monotonic()
     settings = replace(read.given.settings, seed=seed)
     policy = default_policy(read.cluster) if choice.policy is None else choice.policy
-    given_options = {name: value_text(value) for name, value in (choice.options or {}).items()}
+    given_options = {name: option_text(name, value) for name, value in (choice.options or {}).items()}
     choice = replace(choice, options=without_config(policy, choice.options))  # ``read`` has that configuration
     if is_live is None:
         is_live = starts_from_snapshot(read, choice)

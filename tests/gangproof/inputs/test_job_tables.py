@@ -150,7 +150,7 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         ([("a", 1)], NODES, "DataFrame or a list"),
         (JOBS, 8, "list of dictionaries"),
         (pd.DataFrame(columns=["name", "gpus"]), NODES, "no rows"),
-        (str(ROOT / "examples/greedy-loses"), NODES, "need a table of jobs"),
+        (str(ROOT / "examples/greedy-loses"), NODES, "has nodes already"),
     ],
 )
 def test_a_slip_gets_a_message_that_says_what_to_write(jobs, nodes, advice):
