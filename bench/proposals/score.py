@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import Any
 
 FOLDER = Path(__file__).parent.resolve()
+VERDICT_STATUSES = (0, 1, 3, 4)
+"""Any other status fails the score, because a spec that is refused has not been left alone."""
 
 
 def check(checkout: Path, *words: str, folder: Path = FOLDER) -> tuple[dict[str, Any], float]:
@@ -20,10 +22,12 @@ def check(checkout: Path, *words: str, folder: Path = FOLDER) -> tuple[dict[str,
     before = os.times()
     command = [sys.executable, "-m", "gangproof", "check", *words, "--json"]
     environment = {**os.environ, "PYTHONPATH": str(checkout.resolve())}
-    output = subprocess.run(command, cwd=folder, env=environment, capture_output=True, check=False).stdout
+    ran = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
     after = os.times()
+    if ran.returncode not in VERDICT_STATUSES:
+        sys.exit(f"check {' '.join(words)} ended with status {ran.returncode}: {ran.stderr.strip()}")
     seconds = after.children_user + after.children_system - before.children_user - before.children_system
-    return json.loads(output), seconds
+    return json.loads(ran.stdout), seconds
 
 
 def finding(answer: dict[str, Any], name: str) -> str:
@@ -31,7 +35,9 @@ def finding(answer: dict[str, Any], name: str) -> str:
     if any(result["name"] == name and result["verdict"] == "violated" for result in answer["properties"]):
         return "VIOLATED"
     is_named = any(name in violation["properties"] for violation in answer["draws"].get("undeclared", ()))
-    return "named, not counted" if is_named else "no fault"
+    if is_named:
+        return "named, not counted"
+    return "no fault" if answer["verdict"] == "holds" else f"other: {answer['verdict']}"
 
 
 def sets_per_second(checkout: Path, draws: str) -> float:

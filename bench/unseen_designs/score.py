@@ -18,6 +18,8 @@ THEOREM = (*INVARIANTS, "deadlock_free", "every_gang_is_served")
 DESIGN_SECONDS = 90
 FAULT_SECONDS = 20
 SECONDS_TO_STOP = 15
+ERROR_STATUSES = (2, 70)
+"""These fail the score, because a spec that is refused would otherwise count as no wrong verdict."""
 
 
 def edited(text: str, edits: list[dict[str, str]]) -> str:
@@ -51,6 +53,8 @@ def prove(spec: Path, cap: int) -> tuple[dict[str, Any], float]:
             elif seconds > cap and not interrupted:
                 process.send_signal(signal.SIGINT)
                 interrupted = True
+    if process.returncode in ERROR_STATUSES:
+        sys.exit(f"prove {spec.name} ended with status {process.returncode}")
     return json.loads(answer.read_text() or "{}"), seconds
 
 
