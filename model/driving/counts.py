@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass, field
+from typing import TypeAlias
 
 from model.driving.declined import Acceptance
-from model.driving.runs import Run
+from model.driving.runs import Exchange, Run
+
+ReplyKind: TypeAlias = tuple[object, frozenset[tuple[object, bool]]]
+"""The name of an input, and the name of each step in its reply with whether that came more than once."""
 
 
 @dataclass
@@ -19,6 +23,7 @@ class Counts:
     observations: int = 0
     covered: Counter[str] = field(default_factory=Counter)
     acceptance: Acceptance = field(default_factory=Acceptance)
+    replies: set[ReplyKind] = field(default_factory=set)
     has_urgent: bool = False
     outgrown: int = 0
     """The runs that needed more elements than the spec has."""
@@ -33,6 +38,7 @@ class Counts:
         self.observations += run.evidence.observations
         self.covered.update(run.evidence.covered)
         self.acceptance.include(run.evidence.acceptance)
+        self.replies.update(map(_kind_of, run.exchanges))
         self.has_urgent |= run.evidence.has_urgent
         self.outgrown += bool(run.missing_element)
         self.lacking = self.lacking or run.missing_element
@@ -45,6 +51,12 @@ class Counts:
         self.observations += other.observations
         self.covered.update(other.covered)
         self.acceptance.include(other.acceptance)
+        self.replies |= other.replies
         self.has_urgent |= other.has_urgent
         self.outgrown += other.outgrown
         self.lacking = self.lacking or other.lacking
+
+
+def _kind_of(exchange: Exchange) -> ReplyKind:
+    steps = [step[0] for step in exchange.steps]
+    return exchange.input[0], frozenset((name, steps.count(name) > 1) for name in steps)

@@ -4,8 +4,8 @@ The engine, `model.driving`, tests a driver at one set of sizes. This package gi
 words what it finds:
 
 - A `subject` is the driver under test. `connecting` starts it, and `reference` has the drivers of our own schedulers.
-- `drawing` repeats the test at other `sets` of sizes. `awareness` finds out which parameters the driver can follow, and
-  `simplifying` shrinks a set that fails.
+- `drawing` repeats the test at other `sets` of sizes, and `guidance` chooses some of those from the replies so far.
+  `awareness` finds out which parameters the driver can follow, and `simplifying` shrinks a set that fails.
 - `counterexamples` reads what ``--replay`` names, and `hypothesis_settings` adapts a test to pytest.
 - `answer` and `json` lay out the `result`.
 """
