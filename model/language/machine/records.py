@@ -1,4 +1,4 @@
-"""What a `Machine` remembers about its making. None of this affects its states or its steps.
+"""What a `Machine` remembers about its making, and how to present it. None of this affects its states or its steps.
 
 These are base classes, and not members, so that a shallow copy of a machine can change them without the original.
 """
@@ -9,10 +9,10 @@ import contextlib
 import functools
 import itertools
 from collections import ChainMap
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from types import CodeType, FunctionType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from gangproof.runtime.owners import owner_of
 from model.language.machine.out_of_date import OutOfDate, cause_of_error, out_of_date
@@ -26,7 +26,9 @@ from model.language.terms.identity import is_users_identity_test
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
     from model.language.storage.lineage import Bundled, WordedEdit
+    from model.language.terms.components import Scope
     from model.language.terms.properties import Property
+    from model.scene import Scene
 
 
 @dataclass(eq=False, repr=False)
@@ -86,3 +88,27 @@ class BundledRecord:
     """By the name of its property, each check that a variation has renewed. See `storage.kept_checks`."""
     origin: functools.partial[Machine] | None = field(default=None, init=False)
     """The call of a bundled spec that built this machine, or the one that it is a variation of."""
+
+
+@dataclass(eq=False, repr=False)
+class CallRecord:
+    """The call of the spec's function, and the other calls that its author suggests."""
+
+    defaults: dict[str, Any] = field(default_factory=dict, init=False)
+    """The default of each of the machine's ``parameters``."""
+    sized_by: functools.partial[Machine] | None = field(default=None, init=False)
+    """The outermost call with checked parameters behind this machine. It has only keywords."""
+    scopes: list[Scope] = field(default_factory=list, init=False)
+    """Other values of the parameters, for ``--scopes``."""
+
+
+@dataclass(eq=False, repr=False)
+class Presentation:
+    """Which properties an answer selects and lists first, and how it draws a state."""
+
+    known_violations: frozenset[str] = field(default=frozenset(), init=False)
+    main_marks: dict[str, bool] = field(default_factory=dict, init=False)
+    """For each property that `main` has marked, whether it is to be proved. A variation may have removed some."""
+    picture_function: Callable[[Any, Scene], object] | None = field(default=None, init=False)
+    _part_of: dict[str, str] = field(default_factory=dict, init=False)
+    """For a step property, the property with which it is selected."""
