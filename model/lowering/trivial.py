@@ -59,7 +59,7 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
 
 def may_be_valid(claim: Property) -> bool:
     """Return whether ``claim`` checks nothing if it is true for all values of the variables."""
-    return not (claim.kind in GOALS or claim.counted or _reads_guards(claim))
+    return not (claim.kind in GOALS or claim.counted or reads_guards(claim))
 
 
 def follows_from(machine: Machine, claim: Property, premises: Iterable[Property]) -> bool:
@@ -78,7 +78,7 @@ class WithoutRanges(Grounder):
         return super().read(cell, after)
 
 
-def _reads_guards(claim: Property) -> bool:
+def reads_guards(claim: Property) -> bool:
     """A property with ``enabled()`` depends on the actions, even if their guards make it true for all values."""
     roots = (each for each in (claim.trigger, claim.condition) if each is not None)
     return any(each.stands_for for root in roots for each in walk(root))
