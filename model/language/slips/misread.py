@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import enum
 import itertools
 from collections.abc import Collection
 
@@ -30,6 +31,7 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
             yield from _alternatives([left, right], file)
         case ast.BinOp(op=ast.BitAnd() | ast.BitOr() | ast.Sub() as op) if file.is_symbolic(node):
             yield from _repeated([node.left, node.right] if isinstance(op, ast.Sub) else _chain(node, type(op)))
+            yield from _two_values_at_once(node, file)
         case ast.Dict(keys=keys):
             yield from _repeated([each for each in keys if each is not None])
         case ast.Call():
@@ -87,6 +89,38 @@ def _repeated(operands: list[ast.expr]) -> Findings:
         if (text := ast.dump(each)) in seen and "choose" not in text:
             yield each, f"{quoted(each)} is written twice, where something else was probably meant"
         seen.add(text)
+
+
+def _two_values_at_once(node: ast.BinOp, file: File) -> Findings:
+    """``(x != A) | (x != B)`` is always true, and ``(x == A) & (x == B)`` is never true."""
+    if isinstance(node.op, ast.BitOr):
+        comparison: type[ast.cmpop] = ast.NotEq
+        problem = "one of them is always true; for 'neither', use &"
+    elif isinstance(node.op, ast.BitAnd):
+        comparison = ast.Eq
+        problem = "one of them is always false; for 'either', use |"
+    else:
+        return
+    first_tests: dict[str, ast.Compare] = {}
+    for test in _chain(node, type(node.op)):
+        if not isinstance(test, ast.Compare) or not isinstance(test.ops[0], comparison):
+            continue
+        subject = ast.dump(test.left)
+        value = _fixed_value(test.comparators[0], file)
+        if value is None or "choose" in subject:
+            continue
+        first = first_tests.setdefault(subject, test)
+        if _fixed_value(first.comparators[0], file) != value:
+            yield test, f"{quoted(first)} and {quoted(test)} test one value, so {problem}"
+
+
+def _fixed_value(node: ast.expr, file: File) -> object:
+    """Return the literal or the enum member that ``node`` spells out, or None. Parameters may be equal elsewhere."""
+    if isinstance(node, ast.Constant):
+        return node.value
+    value = file.value(node)
+    is_member = isinstance(node, ast.Attribute) and isinstance(value, enum.Enum) and value.name == node.attr
+    return value if is_member else None
 
 
 def _alternatives(operands: list[ast.expr], file: File) -> Findings:
