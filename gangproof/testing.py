@@ -104,13 +104,16 @@ def assert_holds(
 
     With ``any_values=True``, assert instead that `gangproof.prove` proves the main properties, or ``only`` these, for
     every size and value, and return the proof. A list opens only the parameters that it names. A number that
-    cannot be opened gives a warning, unless you pass its value.
+    cannot be opened gives a warning, unless you pass its value. Without ``only``, a violation that is found in another
+    property fails too, unless the spec marks it as known.
     """
     __tracebackhide__ = True
     if any_values:
         proof = gangproof.prove(spec, only=only or None, any_values=any_values, time_limit=time_limit, **parameters)
         if proof.outcome is not Outcome.HOLDS:
             raise AssertionError(f"{proof.spec} is not proved\n{proof}")
+        if proof.other_faults and not only:
+            raise AssertionError(f"{proof.spec} does not hold\n{proof}")
         # Nobody reads the headline of a test that passes.
         concerning = replace(proof, left_out_violated={}) if only else proof  # the others are left out on purpose
         if caution_text(concerning) or proof.why_fixed.keys() - parameters.keys():
