@@ -13,6 +13,7 @@ from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
 import msgspec
 
+from gangproof.runtime.refusals import is_deliberate
 from reference.errors import InputError, shorten
 from reference.external.calls import call_user_code
 from reference.external.errors import PolicyError, PolicyTimeout, describe, user_line
@@ -136,6 +137,8 @@ class _Local:
             try:
                 self._driver = self._make(**self._arguments | lists)  # a scheduler may change the lists that it gets
             except ValueError as error:
+                if not is_deliberate(error):
+                    raise
                 cause = f"{user_line(error)}: {describe(error)}"
                 raise InputError(f"the driver {self._name} refuses this test: {cause}", "") from None
             if not hasattr(self._driver, "perform"):
@@ -162,6 +165,11 @@ class _Local:
             return call() | self._members("observed", "urgent", "events")
 
         fields = call_user_code(self._name, collect, self._seconds, _HINT, kind="driver")
+        if fields.get("observed", {}) is None and callable(self._driver.observed):
+            where = f"the driver {self._name}: observed"
+            raise InputError(
+                "None", f"{_SHAPES['observed']}, or {{}} if it has none; is a return missing?", where=where
+            )
         try:
             return msgspec.convert(fields, Reply)
         except msgspec.ValidationError as error:

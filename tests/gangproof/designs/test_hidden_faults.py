@@ -1,0 +1,177 @@
+"""Ordinary mistakes that could leave an answer green, each beside a right spec or driver that must stay green."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import gangproof
+from gangproof.testing import assert_holds
+
+SPEC = """
+import enum
+from model.language import *
+
+class Job(Sort):
+    "A gang."
+
+class Phase(enum.Enum):
+    WAITING = 0
+    RUNNING = 1
+    DONE = 2
+
+def spec(jobs: int = 2) -> Machine:
+    m = Machine("spec")
+    m.sort(Job, jobs)
+    phase = m.variable("phase", Job, Phase, init=Phase.WAITING)
+
+    @m.action
+    def start(j: Job):
+        require(phase[j] == Phase.WAITING, all_({others} for k in Job))
+        phase[j] = Phase.RUNNING
+
+    @m.action
+    def finish(j: Job):
+        require(phase[j] == Phase.RUNNING)
+        phase[j] = Phase.DONE
+
+    @m.always
+    def one_runs():
+        return count_(phase[j] == Phase.RUNNING for j in Job) <= 1
+
+    @m.terminal
+    def all_done():{mark}
+        return {end}
+{more}
+    return m
+"""
+HEARTBEAT = """
+    beat = m.scalar("beat", bool, init=False)
+
+    @m.action
+    def heartbeat():
+        beat.next = ~beat
+"""
+ONLY_THE_FIRST_STARTS = "phase[k] == Phase.WAITING"
+
+
+def write(
+    file: Path,
+    *,
+    others: str = "phase[k] != Phase.RUNNING",
+    end: str = "all_(phase[j] == Phase.DONE for j in Job)",
+    mark: str = "",
+    more: str = "",
+) -> str:
+    file.write_text(SPEC.format(others=others, end=end, mark=mark, more=more))
+    return str(file)
+
+
+@pytest.mark.extended
+def test_a_heartbeat_does_not_hide_that_no_run_ends(tmp_path):
+    right = write(tmp_path / "right.py", more=HEARTBEAT)
+    wrong = write(tmp_path / "wrong.py", more=HEARTBEAT, others=ONLY_THE_FIRST_STARTS)
+    assert gangproof.check(right)
+    assert gangproof.check(wrong).outcome == "unknown"
+    assert gangproof.diff(right, wrong).outcome == "unknown"
+    assert gangproof.diff(wrong, right)
+    assert not gangproof.sweep(wrong, {"jobs": [2]}, workers=1)
+    with pytest.raises(AssertionError, match="all_done"):
+        assert_holds(wrong)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"mark": "  # intended"},
+        {"end": "~m.enabled(start) & ~m.enabled(finish) & all_(phase[j] == Phase.DONE for j in Job)"},
+        {"more": f"{HEARTBEAT}    @m.possible\n    def one_ends(): return any_(phase[j] == Phase.DONE for j in Job)"},
+    ],
+)
+def test_a_spec_may_mean_to_run_for_ever(tmp_path, change):
+    assert gangproof.check(write(tmp_path / "spec.py", others=ONLY_THE_FIRST_STARTS, **{"more": HEARTBEAT, **change}))
+
+
+@pytest.mark.parametrize(
+    ("ended", "outcome"),
+    [
+        ("(phase[j] != Phase.WAITING) | (phase[j] != Phase.RUNNING)", "unknown"),
+        ("~((phase[j] == Phase.WAITING) & (jobs > 0) & (phase[j] == Phase.RUNNING))", "unknown"),
+        ("(phase[j] != Phase.WAITING) & (phase[j] != Phase.RUNNING)", "holds"),
+        ("~((phase[j] == Phase.WAITING) | (phase[j] == Phase.RUNNING))", "holds"),
+    ],
+)
+def test_a_test_for_two_values_at_once_is_a_slip(tmp_path, ended, outcome):
+    assert gangproof.check(write(tmp_path / "spec.py", end=f"all_({ended} for j in Job)")).outcome == outcome
+
+
+@pytest.mark.extended
+def test_asserting_a_proof_fails_for_a_violation_outside_the_main_properties(tmp_path):
+    main = "    m.main(one_runs)\n"
+    stuck = write(tmp_path / "stuck.py", others=ONLY_THE_FIRST_STARTS, more=main)
+    with pytest.raises(AssertionError, match="deadlock_free"):
+        assert_holds(stuck, any_values=True)
+    assert_holds(stuck, any_values=True, only=["one_runs"])
+    known = f"{main}    m.known_violation('deadlock_free')"
+    assert_holds(write(tmp_path / "known.py", others=ONLY_THE_FIRST_STARTS, more=known), any_values=True)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("line", "outcome"), [("_a, _b = range(jobs)", "unknown"), ("if jobs != 2: raise ValueError", "holds")]
+)
+def test_a_value_error_of_python_itself_rejects_no_drawn_set(tmp_path, line, outcome):
+    assert gangproof.check(write(tmp_path / "spec.py", more=f"    {line}"), draws=5).outcome == outcome
+
+
+class OneAtATime:
+    inputs = ("finish",)
+
+    def __init__(self, jobs):
+        self.waiting = [f"job{number + 1}" for number in range(jobs)]
+        self.phases = dict.fromkeys(self.waiting, "WAITING")
+
+    def events(self):
+        return [("cycle",)]
+
+    def perform(self, action, job=None):
+        if action == "finish":
+            self.phases[job] = "DONE"
+        if not self.waiting or "RUNNING" in self.phases.values():
+            return []
+        started = self.waiting.pop(0)
+        self.phases[started] = "RUNNING"
+        return [("start", started)]
+
+    def observed(self):
+        return {f"phase[{job}]": phase for job, phase in self.phases.items()}
+
+
+class RefusesThree(OneAtATime):
+    def __init__(self, jobs):
+        if jobs > 2:
+            raise ValueError("at most two jobs")
+        super().__init__(jobs)
+
+
+class CrashesWithThree(OneAtATime):
+    def __init__(self, jobs):
+        super().__init__(jobs)
+        self.slot = [0, 1, 2].index(jobs)
+
+
+class ForgetsToReturn(OneAtATime):
+    def observed(self):
+        super().observed()
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("driver", "outcome"), [(RefusesThree, "passed"), (CrashesWithThree, "violated")])
+def test_a_value_error_of_python_itself_is_a_crash_of_the_driver(tmp_path, driver, outcome):
+    assert gangproof.fuzz_driver(write(tmp_path / "spec.py"), driver, draws=4, inputs=600).outcome == outcome
+
+
+def test_observed_without_a_return_is_bad_input(tmp_path):
+    with pytest.raises(gangproof.UserError, match="observed"):
+        gangproof.fuzz_driver(write(tmp_path / "spec.py"), ForgetsToReturn, draws=0, inputs=50)
