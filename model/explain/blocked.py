@@ -21,8 +21,9 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
 
 from model.explain.decisions import arguments_of, omissions_of
+from model.explain.facts import Fact, Kind, closest, gap, leaves
 from model.explain.notes import Notes, section
-from model.explain.reasons import Fact, Kind, Reasoner, closest, gap, leaves
+from model.explain.reasons import Reasoner
 from model.explain.terms import terms_text
 from model.language import Action, Guard
 from model.language.terms.definitions import stage_of

@@ -12,8 +12,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from model.explain.facts import Fact, Kind, closest, gap, leaves
 from model.explain.orders import Order
-from model.explain.reasons import Fact, Kind, Reasoner, closest, gap, leaves
+from model.explain.reasons import Reasoner
 from model.language import Action, Const, Expr, Ite, Lookup, Op, Quantified, Read, Update
 from model.language.machine.passes import Pass
 from model.language.printing.wording import extreme

@@ -1,5 +1,7 @@
 """Says what is wrong at the end of a counterexample, or in its loop.
 
+A list of steps shows how a run got somewhere, but not why that violates the property. So its story has an *ending*::
+
     After step 9:                                 the facts that make the property false,
       phase[app1] = WAITING, since step 3         each cell with the step that has set it
     No action can help:                           if something should happen and does not,
@@ -7,7 +9,11 @@
         fits: size[app1] = 3 > 2 = free()
 
 Each kind of violation has one method of `_Endings`, and `ending_of` chooses among them. The `Evidence` has the same
-facts in the older form that the JSON and the charts use.
+facts in the form that the JSON and the charts use.
+
+A *claim* is a property, and a *call* an action with arguments. The *blamed* elements are those that the false part of
+the claim is about, app1 above. A call is blocked by a *decision* if a comparison of amounts or ranks stops it, and is
+*out of turn* if a test such as ``phase[a] == WAITING`` does. The first is what a reader wants to know.
 """
 
 from __future__ import annotations
@@ -19,9 +25,9 @@ from typing import Final
 
 from model.explain.blocked import Blocked, Elements, blocked, blocked_lines, demanded_calls, demands_in, is_about_others
 from model.explain.decisions import omissions_of
+from model.explain.facts import Fact, Kind, leaves, reasons
 from model.explain.neglected import assumptions
 from model.explain.notes import Notes, section
-from model.explain.reasons import Fact, Kind, leaves, reasons
 from model.explain.replayed import Replayed, involved, quantities
 from model.explain.terms import terms_text
 from model.explain.unreachable import unreachable_parts
@@ -42,6 +48,7 @@ _MAX_LINES: Final = 8
 _MAX_LOOP_STATES: Final = 20
 """In a longer loop, nothing is said to be blocked: that would need the guards of all its states."""
 _THROUGHOUT: Final = " throughout, at best"
+"""Follows "is blocked" for a loop, whose most favourable state is the one that is explained."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,8 +87,13 @@ def ending_of(run: Replayed, claim: Property | None) -> Ending:
 
 
 class _Endings:
+    """Writes the ending of one run, with a public method for each kind of violation."""
+
     def __init__(self, run: Replayed) -> None:
-        self._run, self._machine, self._last = run, run.semantics.machine, run.last
+        self._run = run
+        self._machine = run.semantics.machine
+        self._last = run.last
+        """The number of the last step. State ``n`` is the one after step ``n``."""
         self.key_steps: Final[set[int]] = set()
         """The steps that the lines have named so far, as in "since step 3"."""
 
@@ -110,7 +122,8 @@ class _Endings:
             return Ending(evidence, self._many_demands(claim, heading, facts))
         calls = self._blocked(demanded_calls(demands, self._run.semantics), self._last, _elements(facts))
         waiting = list(blocked_lines(calls, history=self._since))
-        if waiting and (demand := _sole_any_enabled(demands)):
+        demand = _sole_any_enabled(demands)
+        if waiting and demand:
             told = self._with_history(facts, without=demand) or evidence.reasons
             but = f" but {', '.join(demand.but)}" if demand.but else ""
             return Ending(evidence, _block(heading, told) + _block(f"No action can help{but}", waiting), is_stuck=True)
@@ -158,6 +171,7 @@ class _Endings:
         return replace(ending, evidence=replace(ending.evidence, assumptions=assumed), lines=lines)
 
     def _recurring_action(self, claim: Property, start: int) -> Ending:
+        """Name the first step of the loop whose action a `finitely_often` says must stop."""
         steps = enumerate(self._run.trace.steps[start:], start + 1)
         number, step = next((number, step) for number, step in steps if step.action in claim.counted)
         heading = f"{step.call} is taken again and again, as in step {number}"
@@ -166,13 +180,14 @@ class _Endings:
     def _recurring_state(self, claim: Property, start: int) -> Ending:
         """Explain the first state of the loop in which the event of a `finitely_often` holds."""
         cases = itertools.product(range(start, self._last + 1), arguments(self._machine, claim))
-        step, env = next((i, env) for i, env in cases if not self._run.reasoner(i).value(claim.condition, env))
+        step, env = next((step, env) for step, env in cases if not self._run.reasoner(step).value(claim.condition, env))
         how_often = "stays true forever" if start == self._last else "is true again and again"
         heading = f"{self._run.naming.text(claim.event, env)} {how_often}. {_place(step).capitalize()}"
         evidence = self._evidence(claim, heading, self._run.reasoner(step).facts(claim.event, env), [])
         return Ending(replace(evidence, quantities=()), _block(heading, _few(evidence.reasons, _MAX_LINES)))
 
     def _missed_goal(self, claim: Property, start: int) -> Ending:
+        """Say which goal of an `eventually` or a `leads_to` never comes true, and what blocks the way to it."""
         witnesses = list(self._witnesses(claim, start))
         assert witnesses, f"the run does not violate {claim.name}"
         env, since = witnesses[0]
@@ -195,10 +210,11 @@ class _Endings:
         return Ending(evidence, _block(owed, [Reason(0, goal), *idle, *waiting]), is_stuck=is_stuck)
 
     def _witnesses(self, claim: Property, start: int) -> Iterator[tuple[Environment, int]]:
-        """Yield the arguments for which a lasso violates ``claim``, each with the step after which its goal is owed."""
+        """Yield the arguments for which the run violates ``claim``, each with the step from which its goal is owed."""
         holds, states = self._run.semantics.evaluate, self._run.states
         for env in arguments(self._machine, claim):
-            since = 1 + max((i for i, state in enumerate(states) if holds(claim.condition, state, env)), default=-1)
+            met_at = [step for step, state in enumerate(states) if holds(claim.condition, state, env)]
+            since = met_at[-1] + 1 if met_at else 0  # the goal is false from this step on
             if claim.trigger is None and since == 0:
                 yield env, 0
             if claim.trigger is not None and since <= start:
@@ -217,7 +233,7 @@ class _Endings:
         # A step without fairness, such as a new job, need not happen even if it is enabled.
         fair = {action.name for fairness in claim.fairness for action in fairness.actions}
         owed = [call for call in decided if call.instance.action.name in fair]
-        writers = [call for call in calls if any(each.variable.name in read for each in call.instance.action.updates)]
+        writers = [call for call in calls if _writes_any(call.instance, read)]
         return owed or decided or writers[:1]
 
     def _idle_call(self, claim: Property, start: int, blamed: Elements) -> list[Reason]:
@@ -225,17 +241,20 @@ class _Endings:
 
         It is one of a variation, or else one for the ``blamed`` elements that could write a variable of the goal.
         """
-        run, states, read = self._run, self._states_from(start), _variables_in(claim.condition)
+        run = self._run
+        steps = self._states_from(start)
+        read = _variables_in(claim.condition)
         edited = [instance for instance in run.semantics.instances if run.naming.edits.mark(instance.action)]
         writers = [
             instance
             for instance in run.semantics.instances
-            if any(update.variable.name in read for update in instance.action.updates)
-            and not is_about_others(instance, blamed)
+            if _writes_any(instance, read) and not is_about_others(instance, blamed)
         ]
         for instance in (*edited, *writers):
-            enabling = [step for step in states if run.semantics.is_enabled(instance, run.states[step])]
-            if enabling and all(run.semantics.fire(instance, run.states[i]) == run.states[i] for i in enabling):
+            enabling = [step for step in steps if run.semantics.is_enabled(instance, run.states[step])]
+            if enabling and all(
+                run.semantics.fire(instance, run.states[step]) == run.states[step] for step in enabling
+            ):
                 parts = omissions_of(run.reasoner(enabling[0]), instance)
                 notes = Notes(run.semantics).of(instance.action, parts, terms_text, has_all_writes=False)
                 call = marked(run.semantics.call(instance), run.naming.edits.mark(instance.action))
@@ -245,7 +264,10 @@ class _Endings:
     # ---- what all kinds share
 
     def _evidence(self, claim: Property, heading: str, facts: list[Fact], cases: list[Environment]) -> Evidence:
-        """A picture marks what violates ``claim`` for any of the arguments in ``cases``, such as a second gang."""
+        """Return ``facts`` for the JSON, with the quantities to chart and the elements at fault.
+
+        A picture marks what violates ``claim`` for any of the arguments in ``cases``, such as a second gang.
+        """
         is_step = claim.kind is PropertyKind.STEP
         found = [reason for reason, _ in reasons(facts)]
         if not found and cases:
@@ -253,9 +275,8 @@ class _Endings:
         at_fault = involved(self._machine, facts)
         if self._machine.picture_function is not None:
             reasoner = self._run.reasoner(self._last - 1 if is_step else self._last, is_thorough=True)
-            at_fault |= involved(
-                self._machine, [fact for env in cases for fact in reasoner.facts(claim.condition, env)]
-            )
+            all_facts = [fact for env in cases for fact in reasoner.facts(claim.condition, env)]
+            at_fault |= involved(self._machine, all_facts)
         charts = quantities(self._run, facts, is_step=is_step)
         return Evidence(doc_summary(claim.doc), heading, _few(found, _MAX_REASONS), charts, involved=at_fault)
 
@@ -271,14 +292,15 @@ class _Endings:
 
     def _since(self, fact: Fact) -> str:
         """If a fact tests a cell, name the last step that has changed that, and note it as a key step."""
-        if (cell := _tested_cell(fact)) is None:
+        cell = _tested_cell(fact)
+        if cell is None:
             return ""
         states = self._run.states
-        now = next(i for i in range(self._last, -1, -1) if states[i] is fact.reasoner.state)
+        now = next(step for step in range(self._last, -1, -1) if states[step] is fact.reasoner.state)
         values = [self._run.semantics.evaluate(cell, state, fact.env) for state in states[: now + 1]]
-        step = next((i for i in range(now, 0, -1) if values[i - 1] != values[i]), 0)
-        self.key_steps.add(step)
-        return f", since step {step}" if step else ""
+        last_change = next((step for step in range(now, 0, -1) if values[step - 1] != values[step]), 0)
+        self.key_steps.add(last_change)
+        return f", since step {last_change}" if last_change else ""
 
     def _states_from(self, start: int) -> Sequence[int]:
         """Return the states of the loop, or the last one. There are none if their guards are too much to read."""
@@ -320,13 +342,22 @@ def _elements(facts: Iterable[Fact]) -> set[tuple[object, int]]:
 
 def _variables_in(goal: Expr) -> set[str]:
     """Return the variables that a goal reads, except through ``enabled``."""
-    found, seen, todo = set(), set(), [goal]
-    while todo:
-        if id(expr := todo.pop()) not in seen and expr.stands_for is None:
-            seen.add(id(expr))
-            todo += children(expr)
-            found |= {expr.variable.name} if isinstance(expr, Read) else set()
-    return found
+    names: set[str] = set()
+    seen: set[int] = set()
+    pending = [goal]
+    while pending:
+        expr = pending.pop()
+        if id(expr) in seen or expr.stands_for is not None:
+            continue
+        seen.add(id(expr))
+        pending += children(expr)
+        if isinstance(expr, Read):
+            names.add(expr.variable.name)
+    return names
+
+
+def _writes_any(instance: Instance, variables: set[str]) -> bool:
+    return any(update.variable.name in variables for update in instance.action.updates)
 
 
 def _place(step: int) -> str:
@@ -338,5 +369,8 @@ def _block(heading: str, lines: Sequence[Reason]) -> tuple[Reason, ...]:
 
 
 def _few(lines: Iterable[Reason], most: int) -> tuple[Reason, ...]:
-    found = list(dict.fromkeys(lines))
-    return (*found[:most], Reason(0, f"and {len(found) - most} more")) if len(found) > most else tuple(found)
+    """Return at most ``most`` distinct lines, and the number of the others."""
+    distinct = tuple(dict.fromkeys(lines))
+    if len(distinct) <= most:
+        return distinct
+    return (*distinct[:most], Reason(0, f"and {len(distinct) - most} more"))

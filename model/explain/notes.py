@@ -17,7 +17,7 @@ from typing import Final
 
 from model.explain.decisions import Part, arguments_of, pick_of
 from model.explain.edits import CHANGED
-from model.explain.reasons import Fact
+from model.explain.facts import Fact
 from model.language import Action
 from model.language.terms.components import Cell
 from model.results.story import Reason, marked

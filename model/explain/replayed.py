@@ -7,8 +7,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from model.explain.facts import Fact, elements_in, leaves
 from model.explain.naming import Naming
-from model.explain.reasons import Fact, Reasoner, elements_in, leaves
+from model.explain.reasons import Reasoner
 from model.explain.terms import terms_of
 from model.language import After, Expr, Machine, Op
 from model.language.terms.walking import walk

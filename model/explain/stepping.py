@@ -16,10 +16,11 @@ from gangproof.runtime.errors import UnmetExpectationError
 from model.explain.blocked import false_guards
 from model.explain.calls import instances_of, read_call
 from model.explain.evidence import with_evidence
+from model.explain.facts import reasons
 from model.explain.guards import Conjunct, explain_guards
 from model.explain.naming import Naming
 from model.explain.query import read_condition, read_query
-from model.explain.reasons import Reasoner, reasons
+from model.explain.reasons import Reasoner
 from model.explain.scenes import illustrated
 from model.language import Machine, PropertyKind
 from model.language.printing.helpers import HelperWording

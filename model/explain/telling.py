@@ -24,9 +24,9 @@ from model.explain.blocked import awaited_calls, blocked_lines, is_timeout
 from model.explain.cast import constants_of
 from model.explain.decisions import Part, arguments_of, parts_of
 from model.explain.edits import CHANGED
+from model.explain.facts import Fact
 from model.explain.notes import Notes, few_changes
 from model.explain.original import Original
-from model.explain.reasons import Fact
 from model.explain.replayed import Replayed
 from model.explain.terms import terms_text
 from model.language import Action, Read

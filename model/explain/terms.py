@@ -22,7 +22,8 @@ from model.language.terms.types import BOOL
 from model.semantics import Environment
 
 if TYPE_CHECKING:
-    from model.explain.reasons import Fact, Reasoner
+    from model.explain.facts import Fact
+    from model.explain.reasons import Reasoner
 
 Case: TypeAlias = tuple[Expr, Environment]
 _MAX_TERMS: Final = 8

@@ -1,5 +1,19 @@
 """Prints a machine as Python source that builds it again, with parameters substituted and helpers inlined.
 
+A checkpoint must notice that its spec has changed, but not that a comment or a helper's name has. So a machine's
+*digest* is a hash of this one canonical text. A guard ``fits(j)`` with the parameter ``quota=3`` comes out as::
+
+    @m.action
+    def admit(j: Job) -> None:
+        require((used + size[j]) <= 3)
+        used.next += size[j]
+
+Stored files have those hashes, so **no character of the output may change**.
+
+Each variable, class and symbol gets a Python name that nothing else has (`_fresh`). A variable's is called its
+*handle*. All writes of a step read the state before it, but the language refuses a read that stands after a write of
+the same variable. Such a read is *hoisted*: it is printed earlier, as ``before = ...``.
+
 Local variables, nested loops and guards that follow writes are printed in full, but not as source that runs.
 """
 
@@ -42,8 +56,8 @@ _WORDS = (
 def describe(machine: Machine, docs: Mapping[str, str] | None = None) -> str:
     """``machine`` as the source of a module with one spec function. ``docs`` replaces all docstrings, by name."""
     # Stored digests have each argmin written out. That is slow, and none of them is of a spec with local variables.
-    if not any(each.variable.is_local for action in machine.actions for each in action.updates):
-        machine = inlined(machine, lambda each: each.is_encoding)
+    if not any(update.variable.is_local for action in machine.actions for update in action.updates):
+        machine = inlined(machine, lambda definition: definition.is_encoding)
     return "\n".join(_Writer(machine, docs).module()) + "\n"
 
 
@@ -73,59 +87,74 @@ def _members(kind: type[enum.Enum]) -> str:
 
 def describe_expression(machine: Machine, expr: Expr) -> str:
     """``expr``, of ``machine``, as Python source."""
-    return _Writer(machine).expression(expr, {s.uid: s.name for s in free_symbols(expr)})
+    return _Writer(machine).expression(expr, {symbol.uid: symbol.name for symbol in free_symbols(expr)})
 
 
 class _Writer:
+    """Prints one machine. Its methods yield lines, or return the text of one expression."""
+
     def __init__(self, machine: Machine, docs: Mapping[str, str] | None = None) -> None:
-        self.machine, self.docs = machine, docs
+        self.machine = machine
+        self.docs = docs
         self.all_actions = machine.actions
-        self.words = (*_WORDS, "in_order") if any(each.is_staged for each in machine.actions) else _WORDS
+        """Those that ``progress(but=...)`` refers to, even if ``machine`` has only some of them."""
+        self.words = (*_WORDS, "in_order") if any(action.is_staged for action in machine.actions) else _WORDS
         expressions = list(self._expressions())
         parts = list(walk(*expressions)) if expressions else []
         self.enums = self._enums(parts)
         taken = {*self.words, "Enum", "Machine", "m", *keyword.kwlist}
-        taken |= {a.name for a in machine.actions} | {p.name for p in self._properties()}
-        taken |= {s.name for s in _symbols(parts)}
-        taken |= {s.name for a in machine.actions for s in a.symbols}
-        taken |= {s.name for p in machine.properties for s in p.parameters}
-        taken |= {s.name for a in machine.actions for u in a.updates for s in u.binders}
+        taken |= {action.name for action in machine.actions}
+        taken |= {claim.name for claim in self._properties()}
+        taken |= {symbol.name for symbol in _symbols(parts)}
+        taken |= {symbol.name for action in machine.actions for symbol in action.symbols}
+        taken |= {symbol.name for claim in machine.properties for symbol in claim.parameters}
+        taken |= {symbol.name for action in machine.actions for update in action.updates for symbol in update.binders}
         self.classes: dict[type, str] = {}
+        """The printed name of each sort and enum."""
         for cls in (*machine.sorts, *self.enums):
             self.classes[cls] = _fresh(cls.__name__, taken)
         arrays: list[VariableBase | Table[Any]] = [*machine.variables, *machine.tables]
         self.definitions: dict[Definition, str] = {}
+        """The name of the helper that is printed for each ``let``."""
         self.functions: list[str] = []
-        self.handles = {id(each): _fresh(each.name, taken) for each in arrays}
-        self.taken = taken | {v.name for v in machine.variables}
+        """The lines of those helpers."""
+        self.handles = {id(array): _fresh(array.name, taken) for array in arrays}
+        """The Python name of each variable and constant, by its ``id``."""
+        self.taken = taken | {variable.name for variable in machine.variables}
 
     def _properties(self) -> list[Property]:
         return [*self.machine.properties, *self.machine.terminals, *self.machine.initial_constraints]
 
+    def _doc(self, part: Action | Property) -> str | None:
+        return part.doc if self.docs is None else self.docs.get(part.name)
+
     def _expressions(self) -> Iterator[Expr]:
         for action in self.machine.actions:
-            yield from (g.condition for g in action.guards)
+            yield from (guard.condition for guard in action.guards)
             for update in action.updates:
                 yield from (*update.indices, update.condition, update.value)
-        for p in self._properties():
-            yield from (p.condition, *(() if p.trigger is None else (p.trigger,)))
+        for claim in self._properties():
+            yield claim.condition
+            if claim.trigger is not None:
+                yield claim.trigger
 
     def _enums(self, parts: Iterable[Expr]) -> list[type[enum.Enum]]:
-        types = [domain_type(v.domain) for v in self.machine.variables]
+        types = [domain_type(variable.domain) for variable in self.machine.variables]
         types += [part.type for part in parts]
-        types += [symbol.type for a in self.machine.actions for symbol in a.symbols]
-        return list(dict.fromkeys(t.cls for t in types if isinstance(t, EnumType)))
+        types += [symbol.type for action in self.machine.actions for symbol in action.symbols]
+        return list(dict.fromkeys(kind.cls for kind in types if isinstance(kind, EnumType)))
 
     # ---- declarations
 
     def module(self) -> Iterator[str]:
+        """Yield the whole text: the imports, the classes and the spec function."""
         machine = self.machine
-        behaviour = [*self.steps(), *self.claims()]
+        behaviour = [*self.steps(), *self.claims()]  # first, because printing these collects the functions
         body = [*self.declarations(), *self.functions, *behaviour]
         text = "\n".join(body)
         used = [word for word in self.words if f"{word}(" in text]
         used += ["Expr"] if self._properties() else []
-        used += [n for n in ("Machine", "Sort") if n not in used]
+        used += [word for word in ("Machine", "Sort") if word not in used]
         if self.enums:
             yield from ("from enum import Enum", "")
         yield f"from model.language import {', '.join(sorted(used))}"
@@ -133,22 +162,23 @@ class _Writer:
             yield from ("", "", f"class {self.classes[sort]}(Sort):", f"{_INDENT}pass")
         for cls in self.enums:
             yield from ("", "", f"class {self.classes[cls]}(Enum):")
-            yield from (f"{_INDENT}{member.name} = {i}" for i, member in enumerate(cls))
+            yield from (f"{_INDENT}{member.name} = {position}" for position, member in enumerate(cls))
         name = machine.name if machine.name.isidentifier() and not keyword.iskeyword(machine.name) else "spec"
         yield from ("", "", f"def {_fresh(name, self.taken)}() -> Machine:")
-        yield from (
-            _INDENT + line if line else "" for line in [f"m = Machine({machine.name!r})", *body, "", "return m"]
-        )
+        for line in [f"m = Machine({machine.name!r})", *body, "", "return m"]:
+            yield _INDENT + line if line else ""
 
     def declarations(self) -> Iterator[str]:
+        """Yield the sorts, the constants and the variables."""
         for sort, declared in self.machine.sorts.items():
             default = tuple(f"{sort.__name__.lower()}{i + 1}" for i in range(declared.size))
             plain = declared.names == default and self.classes[sort] == sort.__name__
             size = str(declared.size) if plain else f"names={list(declared.names)!r}"
-            flags = ", symmetric=True" * declared.symmetric + ", ordered=True" * declared.ordered
+            flags = ", symmetric=True" if declared.symmetric else ""
+            flags += ", ordered=True" if declared.ordered else ""
             yield f"m.sort({self.classes[sort]}, {size}{flags})"
         for table in self.machine.tables:
-            values = _nested(self._sizes(table.sorts), [repr(v) for _, v in sorted(table.values.items())])
+            values = _nested(self._sizes(table.sorts), [repr(value) for _, value in sorted(table.values.items())])
             yield f"{self.handles[id(table)]} = m.constant({table.name!r}, {self._index(table.sorts)}, {values})"
         for variable in self.machine.variables:
             choices = [self._one_of(one_of) for _, one_of in self.machine.initial_choices(variable)]
@@ -159,14 +189,14 @@ class _Writer:
             yield f"{self.handles[id(variable)]} = m.{kind}({variable.name!r}, {index}{domain}, init={init})"
 
     def _sizes(self, sorts: tuple[type[Sort], ...]) -> list[int]:
-        return [self.machine.sorts[s].size for s in sorts]
+        return [self.machine.sorts[sort].size for sort in sorts]
 
     def _index(self, sorts: tuple[type[Sort], ...]) -> str:
-        names = [self.classes[s] for s in sorts]
+        names = [self.classes[sort] for sort in sorts]
         return names[0] if len(names) == 1 else f"({', '.join(names)})"
 
     def _one_of(self, one_of: OneOf) -> str:
-        values = [self.value(v) for v in one_of.values]
+        values = [self.value(value) for value in one_of.values]
         return values[0] if len(values) == 1 else f"one_of({', '.join(values)})"
 
     def domain(self, domain: object) -> str:
@@ -179,88 +209,108 @@ class _Writer:
         """A literal as source."""
         if isinstance(value, enum.Enum):
             return f"{self.classes[type(value)]}.{value.name}"
-        return repr(value) if isinstance(value, bool) or not isinstance(value, int) or value >= 0 else f"({value})"
+        is_negative = isinstance(value, int) and value < 0
+        return f"({value})" if is_negative else repr(value)
 
     # ---- actions
 
     def steps(self) -> Iterator[str]:
+        """Yield each action with its decorator and its signature."""
         for action in self.machine.actions:
-            parameters = ", ".join(f"{p.name}: {self.classes[p.domain]}" for p in action.parameters)  # type: ignore[index]
+            parameters = self._signature(action.parameters)
             yield from ("", "@m.action", f"def {action.name}({parameters}) -> None:")
             yield from (_INDENT + line for line in self.action(action))
 
+    def _signature(self, parameters: Iterable[Symbol]) -> str:
+        return ", ".join(f"{symbol.name}: {self.classes[symbol.domain]}" for symbol in parameters)  # type: ignore[index]
+
     def action(self, action: Action) -> Iterator[str]:
-        if doc := action.doc if self.docs is None else self.docs.get(action.name):
+        """Yield the body of ``action``: its docstring, choices, guards and writes."""
+        doc = self._doc(action)
+        if doc:
             yield repr(doc)
-        names: Names = {p.uid: p.name for p in action.parameters}
+        names: Names = {parameter.uid: parameter.name for parameter in action.parameters}
         for choice in action.choices:
-            names[choice.uid] = _fresh(choice.name, {*self.taken, *names.values()} - {choice.name} | self._variables())
+            other_names = {*self.taken, *names.values()} - {choice.name}
+            names[choice.uid] = _fresh(choice.name, other_names | self._variables())
             yield f"{names[choice.uid]} = choose({self.domain(choice.domain)}, {choice.name!r})"
         if action.guards:
-            yield f"require({', '.join(self.bare(g.condition, names) for g in action.guards)})"
+            yield f"require({', '.join(self.bare(guard.condition, names) for guard in action.guards)})"
         yield from self.stages(action.updates, names)
 
     def stages(self, writes: tuple[Update, ...], names: Names) -> Iterator[str]:
-        follows_loop, before = False, set[int]()
-        for stage, group in itertools.groupby(writes, lambda each: each.stage):
-            inner, symbols, updates = dict(names), stage.symbols if stage else (), list(group)
+        """Yield the writes by *stage*: a part of a body, such as an ``in_order`` loop, that sees earlier writes."""
+        follows_loop = False
+        outer_uids: set[int] = set()  # of the loop variables of the stage before
+        for stage, group in itertools.groupby(writes, lambda update: update.stage):
+            inner = dict(names)
+            symbols = stage.symbols if stage else ()
+            updates = list(group)
             if stage:
                 for symbol in stage.bound:
                     inner[symbol.uid] = self._bind(symbol, inner)
-            if continued := [inner[s.uid] for s in symbols if s.uid in before]:
+            continued = [inner[symbol.uid] for symbol in symbols if symbol.uid in outer_uids]
+            if continued:
                 yield f"# in the same pass of {', '.join(continued)}"
-            before = {s.uid for s in symbols}
+            outer_uids = {symbol.uid for symbol in symbols}
             if stage:
                 for pick in stage.picks:
                     yield f"# where {self.bare(pick.has_turn, inner)}"
             if symbols:
-                targets, domains = (inner[s.uid] for s in symbols), (self.domain(s.domain) for s in symbols)
+                targets = [inner[symbol.uid] for symbol in symbols]
+                domains = [self.domain(symbol.domain) for symbol in symbols]
                 yield f"for {', '.join(targets)} in in_order({', '.join(domains)}):"
             elif stage is not None and not follows_loop:  # the loop before it has no writes
                 yield from ("for _ in in_order(range(1)):", f"{_INDENT}pass")
             follows_loop = bool(symbols)
-            lines = self.updates(updates, _early(updates), 0, inner)
-            yield from (_INDENT * bool(symbols) + line for line in lines)
+            lines = self.updates(updates, _reads_to_hoist(updates), 0, inner)
+            indent = _INDENT if symbols else ""
+            yield from (indent + line for line in lines)
 
     def _variables(self) -> set[str]:
-        return {v.name for v in self.machine.variables} | set(self.handles.values())
+        return {variable.name for variable in self.machine.variables} | set(self.handles.values())
 
-    def updates(self, updates: list[Update], early: dict[int, list[Expr]], depth: int, names: Names) -> Iterator[str]:
-        """Print the writes that share their first ``depth`` loops. A read of a variable that is written earlier is
-        hoisted to the start of the loop that binds its symbols."""
-        bound = {s.uid for u in updates for s in u.binders[depth:]}
+    def updates(
+        self, updates: list[Update], to_hoist: dict[int, list[Expr]], depth: int, names: Names
+    ) -> Iterator[str]:
+        """Yield the writes that share their first ``depth`` loops.
+
+        Each read in ``to_hoist`` is printed at the start of the innermost loop that binds one of its symbols.
+        """
+        bound = {symbol.uid for update in updates for symbol in update.binders[depth:]}
         for update in updates:
-            for expr in early[id(update)]:
-                if id(expr) not in names and not any(s.uid in bound for s in free_symbols(expr)):
+            for expr in to_hoist[id(update)]:
+                if id(expr) not in names and not any(symbol.uid in bound for symbol in free_symbols(expr)):
                     name = _fresh("before", {*self.taken, *names.values()})
                     now = ".now" if isinstance(expr, Read) and not expr.indices else ""
                     yield f"{name} = {self.bare(expr, names)}{now}"
                     names = {**names, id(expr): name}
-        for loop, group in itertools.groupby(
-            updates, lambda u: u.binders[depth].uid if len(u.binders) > depth else None
-        ):
+
+        def next_loop(update: Update) -> int | None:
+            return update.binders[depth].uid if len(update.binders) > depth else None
+
+        for loop, group in itertools.groupby(updates, next_loop):
             same = list(group)
             if loop is not None:
                 binder = same[0].binders[depth]
                 inner = {**names, binder.uid: self._bind(binder, names)}
                 yield f"for {inner[binder.uid]} in {self.classes[type(binder)]}:"
-                yield from (_INDENT + line for line in self.updates(same, early, depth + 1, inner))
+                yield from (_INDENT + line for line in self.updates(same, to_hoist, depth + 1, inner))
                 continue
             for update in same:
                 yield from self.write(update, names)
 
     def write(self, update: Update, names: Names) -> Iterator[str]:
+        """Yield one write, under ``when`` if it has a condition. Adding a negative amount is printed as ``-=``."""
         indent = ""
         if not (isinstance(update.condition, Const) and update.condition.raw):
             yield f"with when({self.bare(update.condition, names)}):"
             indent = _INDENT
         target = self._handle(update.variable)
-        target += (
-            f"[{', '.join(names[i.uid] for i in update.indices if isinstance(i, Symbol))}]"
-            if update.indices
-            else ".next"
-        )
-        value, sign = update.value, "=" if not update.adds else "+="
+        indices = [names[index.uid] for index in update.indices if isinstance(index, Symbol)]
+        target += f"[{', '.join(indices)}]" if update.indices else ".next"
+        value = update.value
+        sign = "+=" if update.adds else "="
         match value:
             case Const(value=int(amount)) if update.adds and amount < 0:
                 value, sign = Const(-amount), "-="
@@ -271,13 +321,15 @@ class _Writer:
     # ---- properties
 
     def claims(self) -> Iterator[str]:
-        for each in self._properties():
-            names: Names = {p.uid: p.name for p in each.parameters}
-            fair = f"(fairness=[{', '.join(map(self.fairness, each.fairness))}])" if each.kind.is_liveness else ""
-            parameters = ", ".join(f"{p.name}: {self.classes[p.domain]}" for p in each.parameters)  # type: ignore[index]
-            result, parts = self._returned(each, names)
-            yield from ("", f"@m.{each.kind.value}{fair}", f"def {each.name}({parameters}) -> {result}:")
-            if doc := each.doc if self.docs is None else self.docs.get(each.name):
+        """Yield the properties, the terminal conditions and the initial constraints."""
+        for claim in self._properties():
+            names: Names = {parameter.uid: parameter.name for parameter in claim.parameters}
+            fair = f"(fairness=[{', '.join(map(self.fairness, claim.fairness))}])" if claim.kind.is_liveness else ""
+            parameters = self._signature(claim.parameters)
+            result, parts = self._returned(claim, names)
+            yield from ("", f"@m.{claim.kind.value}{fair}", f"def {claim.name}({parameters}) -> {result}:")
+            doc = self._doc(claim)
+            if doc:
                 yield f"{_INDENT}{doc!r}"
             yield f"{_INDENT}return {', '.join(parts)}"
 
@@ -295,12 +347,13 @@ class _Writer:
         """A liveness property's fairness, as source."""
         if not fairness.progress:
             return str(fairness)
-        others = [a.name for a in self.all_actions if not any(a is b for b in fairness.actions)]
+        others = [action.name for action in self.all_actions if not any(action is fair for fair in fairness.actions)]
         return f"m.progress(but=[{', '.join(others)}])" if others else "m.progress()"
 
     # ---- expressions
 
     def _bind(self, symbol: Symbol, names: Names) -> str:
+        """Return a name for a bound symbol that hides no other name in scope."""
         others = {*names.values(), *self._variables(), *self.words}
         return _fresh(symbol.name, others)
 
@@ -325,25 +378,24 @@ class _Writer:
                 return self._cell(table, indices, names)
             case After(body=body):
                 return f"after({self.bare(body, names)})"
-            case Ite(condition=c, then=t, otherwise=e):
-                return f"ite({', '.join(self.bare(x, names) for x in (c, t, e))})"
+            case Ite(condition=condition, then=then, otherwise=otherwise):
+                return f"ite({self._arguments((condition, then, otherwise), names)})"
             case Op(op="=>", args=args):
-                return f"implies({', '.join(self.bare(x, names) for x in args)})"
+                return f"implies({self._arguments(args, names)})"
             case Op(op="~", args=(arg,)):
                 text = self.expression(arg, names)
-                # ~True is -2 to Python
-                return (
-                    f"~{text}"
-                    if any(isinstance(p, (Read, Lookup, Symbol)) for p in walk(arg))
-                    else f"implies({text}, False)"
-                )
+                is_symbolic = any(isinstance(part, (Read, Lookup, Symbol)) for part in walk(arg))
+                return f"~{text}" if is_symbolic else f"implies({text}, False)"  # ~True is -2 to Python
             case Op(op=op, args=(left, right)):
                 return f"({self.expression(left, names)} {op} {self.expression(right, names)})"
             case Let(definition=definition, arguments=arguments):
-                return f"{self._function(definition)}({', '.join(self.bare(x, names) for x in arguments)})"
+                return f"{self._function(definition)}({self._arguments(arguments, names)})"
             case Quantified():
                 return self._quantified(expr, names)
         raise TypeError(f"not an expression: {type(expr).__name__}")
+
+    def _arguments(self, arguments: Iterable[Expr], names: Names) -> str:
+        return ", ".join(self.bare(argument, names) for argument in arguments)
 
     def _handle(self, array: VariableBase | Table[Any]) -> str:
         if id(array) not in self.handles:
@@ -353,7 +405,8 @@ class _Writer:
     def _function(self, definition: Definition) -> str:
         """Print ``definition`` as a helper, once, and return its name."""
         if definition not in self.definitions:
-            name = self.definitions[definition] = _fresh(f"let_{definition.name}", self.taken)
+            name = _fresh(f"let_{definition.name}", self.taken)
+            self.definitions[definition] = name
             names: Names = {}
             for symbol in definition.parameters:
                 names[symbol.uid] = self._bind(symbol, names)
@@ -362,38 +415,38 @@ class _Writer:
         return self.definitions[definition]
 
     def _cell(self, array: VariableBase | Table[Any], indices: tuple[Expr, ...], names: Names) -> str:
-        inside = ", ".join(self.expression(i, names) for i in indices)
+        inside = ", ".join(self.expression(index, names) for index in indices)
         return self._handle(array) + (f"[{inside}]" if indices else "")
 
     def _quantified(self, expr: Quantified, names: Names) -> str:
-        """Choices inside ``enabled`` have no sort, so their values are unrolled."""
-        plain = next((s for s in expr.symbols if not isinstance(s, Sort)), None)
+        """Print a quantifier. One over a choice, as inside ``enabled``, has no sort, so it becomes a chain of ``|``."""
+        plain = next((symbol for symbol in expr.symbols if not isinstance(symbol, Sort)), None)
         if plain is not None:
-            rest = tuple(s for s in expr.symbols if s is not plain)
-            cases = [substitute(expr.body, {plain.uid: Const(v)}) for v in _values(plain)]
-            texts = [self.expression(Quantified(expr.kind, rest, c) if rest else c, names) for c in cases]
+            rest = tuple(symbol for symbol in expr.symbols if symbol is not plain)
+            cases = [substitute(expr.body, {plain.uid: Const(value)}) for value in _values(plain)]
+            texts = [self.expression(Quantified(expr.kind, rest, case) if rest else case, names) for case in cases]
             return f"({' | '.join(texts)})" if len(texts) > 1 else texts[0]
         inner = dict(names)
         loops = []
         for symbol in expr.symbols:
-            inner[symbol.uid] = self._bind(symbol, {k: v for k, v in inner.items() if k != symbol.uid})
+            inner[symbol.uid] = self._bind(symbol, {uid: name for uid, name in inner.items() if uid != symbol.uid})
             loops.append(f"for {inner[symbol.uid]} in {self.classes[type(symbol)]}")
         return f"{expr.kind}_({self.bare(expr.body, inner)} {' '.join(loops)})"
 
 
-def _early(updates: Iterable[Update]) -> dict[int, list[Expr]]:
+def _reads_to_hoist(updates: Iterable[Update]) -> dict[int, list[Expr]]:
     """For each update, by id, its reads of variables that earlier updates write."""
     written: set[int] = set()
     result: dict[int, list[Expr]] = {}
     for update in updates:
-        result[id(update)] = [e for expr in (update.condition, update.value) for e in _reading(expr, written)]
+        result[id(update)] = [read for expr in (update.condition, update.value) for read in _reading(expr, written)]
         written.add(id(update.variable))
     return result
 
 
 def _reading(expr: Expr, written: set[int]) -> Iterator[Expr]:
     """The smallest parts of ``expr`` that read ``written`` variables and can stand outside every quantifier."""
-    reads = any(isinstance(p, Read) and id(p.variable) in written for p in walk(expr))
+    reads = any(isinstance(part, Read) and id(part.variable) in written for part in walk(expr))
     if reads and isinstance(expr, (Read, Quantified, Let)):
         yield expr
     elif reads:
@@ -420,7 +473,11 @@ def _values(symbol: Symbol) -> list[int | bool | enum.Enum]:
 
 def _fresh(name: str, taken: set[str]) -> str:
     """Reserve ``name``, or the first free one of name2, name3, ..."""
-    found = next(n for n in itertools.chain([name], (f"{name}{i}" for i in itertools.count(2))) if n not in taken)
+    found = name
+    number = 1
+    while found in taken:
+        number += 1
+        found = f"{name}{number}"
     taken.add(found)
     return found
 

@@ -1,9 +1,15 @@
 """Expressions: what a spec's guards, updates and properties are made of.
 
-An expression is data. It has a type (`types`) and no truth value (`refused`), and the operators of Python build larger
-ones. Engines walk these classes and no others:
+A checker must evaluate a guard in millions of states, and a prover must turn it into a formula. So Python's operators
+compute nothing here. They build a tree, and check its types on the way::
 
-``Const Symbol Read Lookup Op Ite Quantified After Let``
+    held[j] + 1 <= quota      Op("<=", Op("+", Read(held, j), Const(1)), Read(quota))
+
+Engines walk these classes and no others: ``Const Symbol Read Lookup Op Ite Quantified After Let``. The functions after
+them build checked nodes, and raise SpecError with the user's line.
+
+An expression has a type (`types`) but no truth value, so ``if held[j] > 0:`` is an error (`refused`). The *raw* form of
+a value is the integer that engines use for it.
 """
 
 from __future__ import annotations
@@ -41,12 +47,14 @@ class Expr(NoPythonValue):
     at: Location
     origin: Site | None
     stage: Stage | None
-    """The part of a body that built it; see `carrying`."""
+    """The part of an action, such as an ``in_order`` loop, that built it and whose state it reads; see `carrying`."""
     stands_for: Enabled | None
+    """The call of ``enabled`` or ``any_enabled`` whose result this is, so that a variation can build it again."""
 
     def __init__(self, type_: Type) -> None:
         self.type = type_
-        self.origin = site = note_built(self)
+        site = note_built(self)
+        self.origin = site
         self.at = where() if site is None else STANDING.get() or site.at  # the site has searched the stack already
         self.stage = STAGE.get()
         self.stands_for = None
@@ -123,6 +131,7 @@ class Expr(NoPythonValue):
 
 
 def _is_share(value: object) -> bool:
+    """Return whether ``value`` is a fraction from ``share``, which compares itself with integers."""
     return isinstance(value, NoPythonValue) and value._compares_with_integers
 
 
@@ -133,7 +142,8 @@ class Const(Expr):
 
     def __init__(self, value: int | bool | enum.Enum) -> None:
         if isinstance(value, enum.Enum):
-            if wider := WIDER_ENUMS.get().get(type(value)):
+            wider = WIDER_ENUMS.get().get(type(value))  # a variation may have added members
+            if wider:
                 value = wider[value._name_]
             kind, self.raw = _member(type(value), value._name_)
             super().__init__(kind)
@@ -149,8 +159,9 @@ class Const(Expr):
         return str(self.value)
 
 
-@functools.lru_cache(maxsize=4096)
+@functools.lru_cache(maxsize=4096)  # bounded, because each build of a spec may define new enums
 def _member(cls: type[enum.Enum], name: str) -> tuple[EnumType, int]:
+    """Return the type of an enum's member, and its position."""
     return EnumType(cls), [member._name_ for member in cls].index(name)
 
 
@@ -167,6 +178,7 @@ class Symbol(Expr):
         self._name = name
         self.domain: Final = domain
         self.uid = next(_symbol_numbers)
+        """Identifies the symbol. Names may repeat, and ``==`` builds an expression."""
 
     @property
     def name(self) -> str:
@@ -205,8 +217,10 @@ class Read(Expr):
     def __isub__(self, amount: Operand) -> Any:
         from model.language.terms.variables import Addition
 
-        less = integer(amount, "-=")
-        return Addition(self, Const(-less.raw) if isinstance(less, Const) else arithmetic("-", 0, less))
+        subtracted = integer(amount, "-=")
+        return Addition(
+            self, Const(-subtracted.raw) if isinstance(subtracted, Const) else arithmetic("-", 0, subtracted)
+        )
 
 
 class Lookup(Expr):
@@ -273,7 +287,7 @@ class Quantified(Expr):
         from model.language.terms.walking import without_shadowing
 
         symbols, body = without_shadowing(self)
-        over = " ".join(f"for {s!r} in {getattr(s.domain, '__name__', s.domain)}" for s in symbols)
+        over = " ".join(f"for {symbol!r} in {getattr(symbol.domain, '__name__', symbol.domain)}" for symbol in symbols)
         return f"{self.kind}_({body!r} {over})"
 
 
@@ -291,7 +305,10 @@ class After(Expr):
 
 
 class Let(Expr):
-    """The value of ``definition`` for ``arguments``, which are symbols."""
+    """A use of a shared expression: the value of ``definition`` for ``arguments``, which are symbols.
+
+    It keeps the tree small where a large expression is used many times. ``expand`` may give the written-out form.
+    """
 
     __slots__ = ("_body", "_expand", "arguments", "definition")
 
@@ -299,14 +316,17 @@ class Let(Expr):
         self, definition: Definition, arguments: tuple[Expr, ...], expand: Callable[[], Expr | None] | None = None
     ) -> None:
         super().__init__(definition.body.type)
-        self.definition, self.arguments, self._expand = definition, arguments, expand
+        self.definition = definition
+        self.arguments = arguments
+        self._expand = expand
         self._body: Expr | None = None
 
     @property
     def body(self) -> Expr:
         """The definition's body with the arguments in place. Engines use `environment`, which copies nothing."""
         definition = self.definition
-        if not definition.is_encoding and list(map(id, self.arguments)) == list(map(id, definition.parameters)):
+        has_own_parameters = list(map(id, self.arguments)) == list(map(id, definition.parameters))
+        if has_own_parameters and not definition.is_encoding:
             return definition.body
         if self._body is None:
             with standing_at(self.at):
@@ -316,15 +336,17 @@ class Let(Expr):
 
     def environment(self, env: Mapping[int, int]) -> dict[int, int]:
         """Return the raw values of the definition's parameters, given those of the arguments. Keys are uids."""
-        values = (env[each.uid] for each in self.arguments if isinstance(each, Symbol))
-        return {each.uid: value for each, value in zip(self.definition.parameters, values, strict=True)}
+        values = (env[argument.uid] for argument in self.arguments if isinstance(argument, Symbol))
+        return {parameter.uid: value for parameter, value in zip(self.definition.parameters, values, strict=True)}
 
     def with_definition(self, definition: Definition) -> Let:
         """Return the same use of a changed definition."""
         if definition is self.definition:
             return self
         other = copy.copy(self)
-        other.definition, other._body, other._expand = definition, None, None
+        other.definition = definition
+        other._body = None
+        other._expand = None
         return other
 
     def __repr__(self) -> str:
@@ -347,7 +369,7 @@ def lift(value: object) -> Expr:
     """``value`` as an expression. Raises SpecError for other types, such as floats and strings."""
     if isinstance(value, Expr):
         return value.operand()
-    if type(value) is Open:
+    if type(value) is Open:  # a parameter that stands for a range of values
         return value.expression()
     if isinstance(value, (bool, int, enum.Enum)):
         return Const(value)
@@ -386,22 +408,25 @@ def divide(op: str, left: object, right: object) -> Expr:
 
 def compare(op: str, left: object, right: object) -> Expr:
     """``left op right``: integers; equality of booleans and of one enum; positions of one sort."""
-    a, b = lift(left), lift(right)
-    if a.type != b.type:
-        raise SpecError(f"'{op}' compares {a!r}, which is {a.type}, with {b!r}, which is {b.type}", where())
-    if op not in ("==", "!=") and a.type != INT and not isinstance(a.type, SortType):
+    first, second = lift(left), lift(right)
+    if first.type != second.type:
         raise SpecError(
-            f"'{op}' orders integers or elements of an ordered sort, found {a!r}, which is {a.type}", where()
+            f"'{op}' compares {first!r}, which is {first.type}, with {second!r}, which is {second.type}", where()
         )
-    return Op(op, BOOL, a, b)
+    if op not in ("==", "!=") and first.type != INT and not isinstance(first.type, SortType):
+        raise SpecError(
+            f"'{op}' orders integers or elements of an ordered sort, found {first!r}, which is {first.type}", where()
+        )
+    return Op(op, BOOL, first, second)
 
 
 def logic(op: str, *operands: object) -> Expr:
     """A boolean operator: ``& | ~ =>``."""
     try:
-        checked = [boolean(x, f"'{op}'") for x in operands]
+        checked = [boolean(operand, f"'{op}'") for operand in operands]
     except SpecError as error:
-        if hint := precedence_hint(error.at):
+        hint = precedence_hint(error.at)  # for a < b & c, which Python reads as a < (b & c)
+        if hint:
             raise SpecError(error.message + hint, error.at) from None
         raise
     return Op(op, BOOL, *checked)
@@ -409,10 +434,14 @@ def logic(op: str, *operands: object) -> Expr:
 
 def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:
     """``then`` if ``condition`` else ``otherwise``, as an expression."""
-    c, t, e = boolean(condition, "ite's condition"), lift(then), lift(otherwise)
-    if t.type != e.type:
-        raise SpecError(f"ite's branches differ in type: {t!r} is {t.type}, {e!r} is {e.type}", where())
-    return Ite(c, t, e)
+    test = boolean(condition, "ite's condition")
+    if_true = lift(then)
+    if_false = lift(otherwise)
+    if if_true.type != if_false.type:
+        raise SpecError(
+            f"ite's branches differ in type: {if_true!r} is {if_true.type}, {if_false!r} is {if_false.type}", where()
+        )
+    return Ite(test, if_true, if_false)
 
 
 def implies(premise: Operand, conclusion: Operand) -> Expr:
