@@ -9,21 +9,39 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final, Protocol
 
+from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES
 from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns
-from reference.cluster import Caveat, Effect
-from reference.dynamics import variants
-
-if TYPE_CHECKING:
-    from gangproof.analysis.facts import Facts
+from reference.cluster import Caveat, Cluster, Effect, Placement
+from reference.dynamics import Model, State, variants
 
 _MICROSECONDS: Final = 1_000_000
 
 
-def overdue_evictions(facts: Facts, budget: Budget) -> Iterator[Caveat]:
+class _Facts(Protocol):
+    """What this module uses of `Facts`, which imports it."""
+
+    cluster: Cluster
+    model: Model
+
+    @property
+    def rules(self) -> Rules | None: ...
+
+    @property
+    def first_cycle(self) -> Placement: ...
+
+    def present(self) -> State: ...
+
+    def alone(self, gang: str, budget: Budget) -> State: ...
+
+    def prover(self, budget: Budget) -> Prover | None: ...
+
+
+def overdue_evictions(facts: _Facts, budget: Budget) -> Iterator[Caveat]:
     """Yield a caveat for each gang whose answer rests on such an eviction."""
     cluster = facts.cluster
     if not cluster.taken_at:
@@ -46,7 +64,7 @@ def overdue_evictions(facts: Facts, budget: Budget) -> Iterator[Caveat]:
         yield Caveat(OVERDUE_EVICTION, text, name, effects=Effect.BLOCKS | Effect.FREES_ROOM | Effect.SKIPS_EVICTION)
 
 
-def _relying_on(facts: Facts, preemptors: list[str], old: list[str], budget: Budget) -> list[str]:
+def _relying_on(facts: _Facts, preemptors: list[str], old: list[str], budget: Budget) -> list[str]:
     """Return the gangs whose answers may change if these do not evict, nor any ``old`` gang in their place."""
     present, start = facts.present(), facts.model.initial
     waiting = (name for name, gang in start.gangs.items() if gang.left and name not in preemptors)

@@ -197,8 +197,7 @@ class Trace(Displayed):
         return to_text(self._document())
 
     def _document(self) -> list[Block]:
-        from model.results.trace_blocks import run_of
-
+        run_of = pkgutil.resolve_name("model.results.trace_blocks:run_of")  # it imports this module
         return [self.violation_sentence, run_of(self)]
 
     @property

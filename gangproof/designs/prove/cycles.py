@@ -165,7 +165,8 @@ def _with_violations(proof: Proof, search: Verdict, fixed: Mapping[str, object],
         if any(fixed.get(name, value) != value for name, value in part.scope.parameters.items()):
             continue  # this scope changes a parameter that the user has not asked about
         coverage = part.verdict.coverage
-        found_by = Search(dict(part.scope.parameters), coverage.distinct_states, coverage.complete)
+        drawn: dict[str, Any] = dict(part.scope.parameters)
+        found_by = Search(drawn, coverage.distinct_states, coverage.complete)
         for result in (result for result in part.verdict.properties if result.outcome is Outcome.VIOLATED):
             if result.name not in (*rows, *NO_FAULT):
                 unselected.setdefault(result.name, found_by)

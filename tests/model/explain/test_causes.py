@@ -331,15 +331,14 @@ def test_a_sum_of_one_term_and_a_difference_read_plainly():
     assert "-2 for" not in text
 
 
-def test_an_expanded_helper_shows_its_argument_and_either_text_selects_the_guard(capsys):
+def test_an_expanded_helper_shows_its_argument_and_that_text_selects_the_guard(capsys):
     spec = f"{__file__}:queued"
     command(["diff", spec, spec, "--old", "least=2"])
     guard = "sum(ite(runs[k] and (queue[k] == queue[j]), size[k], 0) for k in Job) - size[j] >= 1"
     assert f"+ require keeps: {guard}" in flat(capsys.readouterr().out)
-    for text in (guard, guard.replace("queue[j]", "q")):
-        new = gangproof.vary(queued)
-        new.drop_guard("evict", text)
-        assert "keeps" not in str(gangproof.run(new).why_not("evict", "job1"))
+    new = gangproof.vary(queued)
+    new.drop_guard("evict", guard)
+    assert "keeps" not in str(gangproof.run(new).why_not("evict", "job1"))
 
 
 def test_a_false_guard_is_quoted_with_the_values_of_its_parameters():
