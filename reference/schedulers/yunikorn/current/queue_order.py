@@ -82,8 +82,10 @@ class QueueOrder:
     def _in_map_order(self, ties: SeededTies) -> list[QueueState]:
         children = self._queue.children
         if len(children) <= _SMALL_MAP:
-            start = ties.break_tie(range(_SMALL_MAP))
-            return children[start:] + children[:start]
+            for _ in ("copying the map", "reading the copy"):
+                start = ties.break_tie(range(_SMALL_MAP))
+                children = children[start:] + children[:start]
+            return children
         left = list(children)
         return [left.pop(ties.break_tie(range(len(left)))) for _ in children]
 
