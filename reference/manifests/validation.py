@@ -25,13 +25,12 @@ _AMOUNTS: Final = ("requests", "limits")
 _DNS_NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 _LONGEST_DNS_NAME: Final = 253
 _LONGEST_LABEL: Final = 63
-_LONGEST_NAME: Final = {
-    "Job": _LONGEST_LABEL,  # its pods have it as a label
-    "CronJob": 52,  # the name of each Job has 11 more characters
-    "StatefulSet": 52,  # its pods have it in a label, with a hash of 11 characters
-}
-_NAME_A_SERVICE: Final = ("jobset.x-k8s.io", "kubeflow.org", "leaderworkerset.x-k8s.io")
-"""The API groups whose operators name a Service after the workload, which is why they have its stricter rule."""
+_LONGEST_CRON_NAME: Final = 52
+"""The name of each of its Jobs has 11 more characters."""
+_NAME_A_SERVICE: Final = frozenset({"JobSet", "LeaderWorkerSet", "TrainJob", *REPLICA_SPECS})
+"""The kinds whose operators name a Service after the workload, which is why they have its stricter rule."""
+_REVISION_HASH: Final = "-0123456789"
+"""The pods of a StatefulSet have its name and a hash in a label. Most hashes have ten characters, and none has more."""
 _RANDOM_SUFFIX: Final = "abcde"
 """Stands for the five characters that the API server adds to a ``generateName``."""
 
@@ -105,30 +104,50 @@ def name_refusals(obj: Object) -> Iterator[str]:
     name, prefix = obj.name, text_at(obj.metadata, "generateName")
     if prefix and name.startswith(prefix):  # the API server shortens the prefix so that the whole is a label
         name = prefix[: _LONGEST_LABEL - len(_RANDOM_SUFFIX)] + _RANDOM_SUFFIX
-    longest = _LONGEST_NAME.get(obj.kind, _LONGEST_DNS_NAME)
+    longest = _longest_name(obj)
     subject = f"the name of {obj.kind} {obj.display_name}"
     if not _DNS_NAME.fullmatch(name):
         yield f"{subject} must be lower-case letters, digits, hyphens and dots, with a letter or digit at each end"
     elif len(name) > longest:
         yield f"{subject} must have at most {longest} characters"
-    elif obj.group in _NAME_A_SERVICE and ("." in name or name[0].isdigit()):
+    elif _names_a_service(obj) and ("." in name or name[0].isdigit()):
         yield f"{subject} must begin with a letter, and have no dot"
+    elif obj.kind == "StatefulSet" and "." in name:
+        yield f"{subject} must have no dot, because it is in the host names of its pods"
     else:
         excess = max((len(name + suffix) - _LONGEST_LABEL for suffix in _suffixes(obj)), default=0)
         if excess > 0:
             yield f"{subject} must have at most {len(name) - excess} characters, because longer names are made from it"
 
 
+def _longest_name(obj: Object) -> int:
+    if obj.kind == "CronJob":
+        return _LONGEST_CRON_NAME
+    has_own_selector = (obj.group, obj.kind) == ("batch", "Job") and obj.spec.peek("manualSelector") is True
+    is_label_of_pods = obj.kind == "Job" and not has_own_selector
+    return _LONGEST_LABEL if is_label_of_pods else _LONGEST_DNS_NAME
+
+
+def _names_a_service(obj: Object) -> bool:
+    """The launcher of an MPIJob of v1 reaches its workers through kubectl, so that job has no Service."""
+    is_old_mpi_job = obj.kind == "MPIJob" and text_at(obj.field, "apiVersion").endswith("/v1")
+    return obj.kind in _NAME_A_SERVICE and not is_old_mpi_job
+
+
 def _suffixes(obj: Object) -> Iterator[str]:
     """Yield what is added to a workload's name to make names that must be labels, such as that of its last pod."""
-    if obj.group in _NAME_A_SERVICE:
+    if _names_a_service(obj):
         yield ""
     if (obj.group, obj.kind) == ("batch", "Job") and text_at(obj.spec, "completionMode") == "Indexed":
         yield _last_index(obj.spec.get("completions"))
     elif (obj.group, obj.kind) == ("batch.volcano.sh", "Job"):
-        for task in obj.spec.list_of("tasks"):
-            yield f"-{text_at(task, 'name')}{_last_index(task.get('replicas'))}"
-    elif obj.kind == "MPIJob" and text_at(obj.field, "apiVersion").endswith("/v2beta1"):
+        yield from _volcano_suffixes(obj.spec)
+    elif obj.kind == "StatefulSet":
+        yield _REVISION_HASH
+    elif obj.kind == "LeaderWorkerSet":  # one StatefulSet has the leaders, and one for each group has its workers
+        has_workers = obj.spec.peek("leaderWorkerTemplate", "size") not in (None, 1)
+        yield _last_index(obj.spec.get("replicas")) + _REVISION_HASH if has_workers else _REVISION_HASH
+    elif obj.kind == "MPIJob" and _names_a_service(obj):
         for role, replicas in section(obj.spec, REPLICA_SPECS[obj.kind]).members():
             if role == "Worker":
                 yield "-worker" + _last_index(replicas.get("replicas"))
@@ -138,6 +157,15 @@ def _suffixes(obj: Object) -> Iterator[str]:
             job_spec = section(replicated, "template", "spec")
             has_indexes = job_spec.get("completions") and text_at(job_spec, "completionMode") != "NonIndexed"
             yield f"{of_job}{_last_index(job_spec.get('completions'))}-{_RANDOM_SUFFIX}" if has_indexes else of_job
+
+
+def _volcano_suffixes(spec: Field) -> Iterator[str]:
+    """The webhook tries a pod's name with the position of its task. The plugin svc makes each name a host name too."""
+    for position, task in enumerate(spec.list_of("tasks")):
+        name = text_at(task, "name") or f"default{position}"
+        yield f"-{name}-{position}"
+        if "svc" in mapping_at(spec, "plugins"):
+            yield f"-{name}{_last_index(task.get('replicas'))}"
 
 
 def _last_index(count: Field | None) -> str:

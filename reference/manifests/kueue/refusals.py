@@ -42,6 +42,8 @@ def _faults(job: Object, kind: str, release: Release) -> Iterator[str]:
     may_grow = job.annotations().raw.get(_ELASTIC) == "true"
     if kind == "SparkApplication" and _is_on(section(job.spec, "dynamicAllocation"), "enabled") and not may_grow:
         yield f"with dynamicAllocation, unless it has the annotation {_ELASTIC}"
+    if kind == "SparkApplication" and text_at(job.spec, "mode") not in ("", "cluster"):
+        yield "whose mode is not cluster"
     if kind not in _RAY_CLUSTERS:
         return
     cluster = section(job.spec, *_RAY_CLUSTERS[kind])
@@ -56,9 +58,11 @@ def _faults(job: Object, kind: str, release: Release) -> Iterator[str]:
     groups = [text_at(group, "groupName") for group in cluster.list_of("workerGroupSpecs")]
     if "head" in groups:
         yield "with a worker group named head"
-    most = next(count for since, count in _MOST_POD_SETS.items() if release >= since)
-    if len(groups) + 1 > most:
-        yield f"with more than {most - 1} worker groups" + ("" if release else ", before release 0.18")
+    most_pod_sets = next(count for since, count in _MOST_POD_SETS.items() if release >= since)
+    has_submitter = kind == "RayJob" and text_at(job.spec, "submissionMode") in ("", "K8sJobMode")
+    most_groups = most_pod_sets - (2 if has_submitter else 1)  # the head and the submitter are pod sets too
+    if len(groups) > most_groups:
+        yield f"with more than {most_groups} worker groups" + ("" if release else ", before release 0.18")
 
 
 def _is_on(parent: Field, key: str) -> bool:
