@@ -14,9 +14,9 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from reference.cluster import Caveat, Effect
-from reference.manifests.core.objects import CORE, Object, is_stored
+from reference.manifests.core.objects import CORE, Object, is_dumped, is_stored
 from reference.manifests.core.templates import mapping_at, section
-from reference.manifests.schemas.table import spec_keys
+from reference.manifests.schemas.newer_fields import newer_fields
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
@@ -129,11 +129,11 @@ _OF_THE_SCHEDULER: Final = frozenset(
 """The fields and annotations that change only what the scheduler does, and not which placements are possible."""
 
 
-def pod_caveats(pod: Field, owner: Object | None) -> Iterator[Caveat]:
-    """Yield the caveats of a pod, or of a pod template of ``owner``."""
+def pod_caveats(pod: Field) -> Iterator[Caveat]:
+    """Yield the caveats of a pod or a pod template. The newer fields of a template are found with its workload."""
     yield from _caveats(pod, CORE, "Pod")
-    if is_stored(pod) or (owner and is_stored(owner.field)):
-        yield from _newer_fields(pod, CORE, "Pod")
+    if is_stored(pod):
+        yield from newer_fields(pod, CORE, "Pod", is_in_dump=is_dumped(pod))
 
 
 def template_caveats(template: Field) -> Iterator[Caveat]:
@@ -153,8 +153,9 @@ def object_caveats(obj: Object, owner: Object | None = None) -> Iterator[Caveat]
     """Yield the caveats of a workload, a PodGroup or a queue. ``owner`` is the workload that has it as a template."""
     kind = RUN_KINDS.get(obj.kind, obj.kind)
     yield from _caveats(obj.field, obj.group, kind)
-    if is_stored((owner or obj).field):
-        yield from _newer_fields(obj.field, obj.group, kind)
+    whole = (owner or obj).field
+    if is_stored(whole):
+        yield from newer_fields(obj.field, obj.group, kind, is_in_dump=is_dumped(whole))
 
 
 def _caveats(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
@@ -185,15 +186,6 @@ def _rules_about(group: str, kind: str, keys: tuple[str, ...]) -> list[str]:
     """Return the fields that are not modelled and begin with one of a spec's ``keys``."""
     rules = NOT_MODELLED.get((group, kind), ())
     return [rule for rule in rules if rule.partition("=")[0].partition(".")[0] in keys]
-
-
-def _newer_fields(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
-    """Look only directly below ``spec``, where a new rule for scheduling would be, to keep large dumps fast."""
-    spec = mapping_at(obj, "spec")
-    known = spec_keys(group, kind)
-    for key in sorted(spec.keys() - known):
-        if known and spec[key]:
-            yield Caveat(f"spec.{key}", f"spec.{key} is a newer field, and is not modelled", is_about_input=True)
 
 
 def _is_set(value: object, path: Sequence[str], wanted: str) -> bool:

@@ -67,7 +67,7 @@ def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[
 
 
 def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
-    yield from pod_caveats(pod.source, pod.workload.source if pod.workload else None)
+    yield from pod_caveats(pod.source)
     yield from pod.claimed.caveats
     if pod.rollout:  # the lifetime of its old pods already puts the answer in doubt
         yield Caveat("rollout", pod.rollout, effects=Effect.NONE)

@@ -110,6 +110,11 @@ def is_stored(obj: Field) -> bool:
     return isinstance(metadata, dict) and bool(metadata.get("uid") or metadata.get("resourceVersion"))
 
 
+def is_dumped(obj: Field) -> bool:
+    """Return whether a live object is an item of a list. One that is a document of its own is often an edited copy."""
+    return is_stored(obj) and bool(obj.path)
+
+
 @dataclass(slots=True, unsafe_hash=True)
 class Object:
     """One object. ``group`` is its API group, and ``number`` its position in reading order."""

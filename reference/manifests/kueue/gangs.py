@@ -247,7 +247,7 @@ class WorkloadReader:
             template = admitted(pod_set.need("template", "a pod template"), each.namespace, builder.index)
             template = _with_job_name(template, each)
             if admission is None:
-                for caveat in (*pod_caveats(template, each), *pod_refusals(template)):
+                for caveat in (*pod_caveats(template), *pod_refusals(template)):
                     builder.notices.caveat(template, replace(caveat, gang=each.full_name))
             shape = builder.shapes.of_template(template, each.namespace)
             pod_sets.append((Part(name, least, size, shape), pod_set.get("topologyRequest")))

@@ -5,7 +5,7 @@ answer about it is unknown. The doubt is for the gangs that the object belongs t
 those of its namespace if it is a ResourceQuota, and every gang if it is a Node.
 
 An object that came from an API server was validated there. A key that our table lacks is then a newer field, and
-no mistake, so such objects are not checked.
+no mistake. It is a doubt all the same (see ``newer_fields``), but no finding.
 """
 
 from __future__ import annotations
@@ -17,10 +17,11 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE, Object, is_stored
+from reference.manifests.core.objects import CORE, Object, is_dumped, is_stored
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.notices import Notices
 from reference.manifests.schemas.mistakes import EITHER_WAY, Mistake, object_mistakes
+from reference.manifests.schemas.newer_fields import newer_fields
 from reference.manifests.validation import name_refusals
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.document import Field
@@ -37,6 +38,14 @@ _OF_A_NAMESPACE: Final = frozenset(
 """The kinds that only the gangs of their own namespace use."""
 _GROUPS: Final = ("CompositePodGroup", "PodGroup", "Workload")
 """The kinds that give a gang their name."""
+_LIMITS_AND_RULES: Final = frozenset(
+    {"LimitRange", "LocalQueue", "PodDisruptionBudget", "ResourceFlavor", "ResourceQuota", "Topology"}
+)
+"""The kinds whose newer fields are looked for here even in a dump.
+
+Those of waiting work and of queues are found by their readers. Nodes, storage and devices get new fields with every
+release, each of which would put all gangs in doubt, so they are checked only in a copy that may have been edited.
+"""
 
 
 def note_manifests(contents: Contents) -> bool:
@@ -48,7 +57,14 @@ def note_manifests(contents: Contents) -> bool:
     manifests = [obj for obj in (*contents.index.objects(), *contents.daemon_sets) if not is_stored(obj.field)]
     for obj in manifests:
         for mistake in _mistakes(obj):
-            scopes.note(obj, mistake.field, mistake.caveat())
+            caveat = mistake.caveat()
+            scopes.note(obj, caveat)
+            contents.notices.finding(mistake.field, caveat.text, of_key=True)
+    for obj in contents.index.objects():
+        if is_stored(obj.field) and (obj.kind in _LIMITS_AND_RULES or scopes.may_be_edited(obj)):
+            for caveat in newer_fields(obj.field, obj.group, obj.kind, is_in_dump=is_dumped(obj.field)):
+                scopes.note(obj, caveat)
+                contents.notices.add(obj.field, caveat.text, f"caveat {caveat.subject}")
     return any(obj.kind != "Node" for obj in manifests)
 
 
@@ -82,8 +98,18 @@ class _Scopes:
                         found.setdefault(number, {})[gang] = None
         return found
 
-    def note(self, obj: Object, field: Field, caveat: Caveat) -> None:
-        """Attach the caveat to those gangs, and make it a finding."""
+    @cached_property
+    def _workloads_with_pods(self) -> set[int]:
+        return {pod.workload.source.number for pods in self._members.values() for pod in pods if pod.workload}
+
+    def may_be_edited(self, obj: Object) -> bool:
+        """Return whether a live object is a document of its own, other than work that has pods."""
+        if is_dumped(obj.field) or obj.kind == "Pod":
+            return False
+        return obj.number not in self._workloads_with_pods
+
+    def note(self, obj: Object, caveat: Caveat) -> None:
+        """Attach the caveat to those gangs."""
         is_group = obj.kind in _GROUPS and obj.full_name in self._members
         gangs = [obj.full_name] if is_group else self._gangs.get(obj.number, ())
         if gangs:
@@ -94,22 +120,31 @@ class _Scopes:
             self._notices.caveats[caveat] = None
             if (obj.group, obj.kind) in ADAPTERS:  # the mistake may be why it has no waiting pods
                 self._notices.unread_work.add(caveat.subject)
-        self._notices.finding(field, caveat.text, of_key=True)
 
 
 def note_configuration(config: Field, group: str, kind: str, index: Index) -> None:
-    """Report the mistakes of a scheduler's configuration, unless it is in a ConfigMap of a live cluster."""
-    if _is_in_use(config, index):
-        return
+    """Report the mistakes of a configuration of kube-scheduler or Kueue.
+
+    Neither starts with an unknown key, so in a configuration that is in use, such a key is a newer field.
+    """
+    if is_in_use(config, index):
+        for caveat in newer_fields(config, group, kind, is_in_dump=False):  # it has no spec, and all of it counts
+            index.notices.caveat(config, replace(caveat, is_about_input=False))
+    else:
+        note_mistakes(config, group, kind, index.notices)
+
+
+def note_mistakes(config: Field, group: str, kind: str, notices: Notices) -> None:
+    """Report the mistakes of a configuration that no scheduler has loaded yet."""
     for mistake in object_mistakes(config, group, kind):
-        caveat = Caveat(mistake.subject, mistake.text, effects=EITHER_WAY)
-        index.notices.caveats[caveat] = None
-        index.notices.finding(mistake.field, mistake.text, of_key=True)
+        notices.caveats[Caveat(mistake.subject, mistake.text, effects=EITHER_WAY)] = None
+        notices.finding(mistake.field, mistake.text, of_key=True)
 
 
-def _is_in_use(config: Field, index: Index) -> bool:
+def is_in_use(config: Field, index: Index) -> bool:
+    """Return whether a configuration is in a ConfigMap of a dump of a live cluster."""
     host = config.document.host
     if host is None:
         return False
-    live = (config_map.field for config_map in index.of(CORE, "ConfigMap") if is_stored(config_map.field))
+    live = (config_map.field for config_map in index.of(CORE, "ConfigMap") if is_dumped(config_map.field))
     return any(field.document is host.document and field.path == host.path[: len(field.path)] for field in live)

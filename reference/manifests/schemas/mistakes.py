@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import difflib
 import functools
+import itertools
 import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
@@ -91,6 +92,12 @@ def object_mistakes(obj: Field, group: str, kind: str) -> list[Mistake]:
     return found
 
 
+def unknown_keys(field: Field, expected: str) -> list[Mistake]:
+    """Return the unknown keys below a value of a type of the table, such as ``[]core.v1.Toleration``."""
+    mistakes = _Check(field, expected, is_custom=False).mistakes(field.value, expected, ())
+    return [mistake for mistake in mistakes if mistake.is_unknown_key]
+
+
 def suggestion(name: str, valid: Collection[str]) -> str:
     """Return a hint such as " (did you mean replicas?)", or "" if no valid name is similar."""
     spellings = {spelling.lower(): spelling for spelling in valid}
@@ -126,7 +133,7 @@ class _Check:
             for key, member in value.items():
                 member_type = members.get(key)
                 if member_type is None:
-                    found.append(self._unknown_key((*path, key), members))
+                    found.append(self._unknown_key((*path, key), member, members))
                 elif member_type != "text" or type(member) is not str:  # most are, and a call is slow
                     found += self.mistakes(member, member_type, (*path, key))
         elif isinstance(value, dict) and expected.startswith("{}"):
@@ -154,7 +161,7 @@ class _Check:
         if isinstance(value, int | Decimal):
             is_whole = isinstance(value, int) or value == value.to_integral_value()
             if expected == "quantity":
-                return is_whole or not self._is_custom
+                return is_whole or not self._is_custom or _is_in_spark_template(path)
             return expected == "number" or (expected == "integer" and is_whole)
         if not isinstance(value, str):
             return False
@@ -165,18 +172,23 @@ class _Check:
             return bool(_OTHER_INTEGER.fullmatch(value))
         return _takes_text(expected, value)
 
-    def _unknown_key(self, path: Path, members: Mapping[str, str]) -> Mistake:
+    def _unknown_key(self, path: Path, value: object, members: Mapping[str, str]) -> Mistake:
         hint = suggestion(str(path[-1]), members)
-        return self._mistake(path, f"is no field of {self._kind}{hint}", is_unknown_key=True)
+        return self._mistake(path, f"is no field of {self._kind}{hint}", value=value, is_unknown_key=True)
 
     def _wrong_type(self, path: Path, expected: str) -> Mistake:
         descriptions = dict.fromkeys(map(_description, expected.split("|")))
         return self._mistake(path, f"of {self._kind} must be {' or '.join(descriptions)}")
 
-    def _mistake(self, path: Path, fault: str, *, is_unknown_key: bool = False) -> Mistake:
+    def _mistake(self, path: Path, fault: str, *, value: object = None, is_unknown_key: bool = False) -> Mistake:
         subject = ".".join(shorten(step) for step in path if isinstance(step, str))
-        field = Field(self._root.document, self._root.path + path, None)
+        field = Field(self._root.document, self._root.path + path, value)
         return Mistake(field=field, subject=subject, text=f"{subject} {fault}", is_unknown_key=is_unknown_key)
+
+
+def _is_in_spark_template(path: Path) -> bool:
+    """Spark's definition has no schema for its pod templates, so they take what a pod takes."""
+    return any(steps in (("driver", "template"), ("executor", "template")) for steps in itertools.pairwise(path))
 
 
 @functools.lru_cache(maxsize=1024)  # the pods of a workload repeat their labels

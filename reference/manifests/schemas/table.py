@@ -44,14 +44,6 @@ def versions_of(group: str, kind: str) -> Mapping[str, str]:
     return table().kinds.get(f"{group}/{kind}", {})
 
 
-@functools.cache
-def spec_keys(group: str, kind: str) -> frozenset[str]:
-    """Return the keys that any version of a kind has directly below ``spec``."""
-    structs = table().structs
-    specs = [structs[struct].get("spec", "") for struct in versions_of(group, kind).values()]
-    return frozenset(key for spec in specs for key in structs.get(spec, ()))
-
-
 def is_unknown_kind(group: str, kind: str) -> bool:
     """Return whether we have the schemas of an API group, and none is of this kind."""
     others = table().other_kinds.get(group)

@@ -33,6 +33,7 @@ _EVICTING: Final = Effect.BLOCKS | Effect.EVICTS
 _PLUGIN: Final = "volcano-scheduler.conf.conf.PluginOption"
 """The struct that has a plugin's flags. Some start with "enable" and some with "enabled"."""
 _FILTERS: Final = ("NodeAffinity", "NodePorts", "TaintToleration", "PodAffinity", "PodTopologySpread")
+_PROPORTIONAL: Final = "predicate.ProportionalEnable"
 _FRACTIONS: Final = ("overcommit-factor", "hypernode.binpack.normal-pod.fading")
 _TRUTH: Final = {
     **dict.fromkeys(("1", "t", "T", "true", "True", "TRUE"), True),
@@ -111,8 +112,6 @@ def _plugin(field: Field, notices: Notices) -> PluginSettings:
     for key, value in field.members():
         if table().structs[_PLUGIN].get(key) == "boolean":
             flags[key] = value.boolean()
-        elif key not in ("name", "arguments"):
-            notices.add(value, f"Volcano ignores the unknown flag {key} of plugin {name}", of_key=True)
     hierarchy = flags.pop("enableHierarchy", False)
     given = field.get("arguments")
     arguments: list[tuple[str, str]] = []
@@ -162,6 +161,9 @@ def _caveats(settings: VolcanoSettings) -> Iterator[Caveat]:
         text = "the predicates plugin is off, so Volcano ignores selectors, taints and affinity; gangproof applies them"
         yield Caveat("plugin predicates", text, effects=Effect.SKIPS_FILTERS)
         return
+    if (_PROPORTIONAL, "true") in predicates.arguments:
+        text = f"{_PROPORTIONAL} is not modelled: some releases keep CPUs and memory for the idle GPUs of a node"
+        yield Caveat(_PROPORTIONAL, text)
     for key in (f"predicate.{name}Enable" for name in _FILTERS):
         if (key, "false") in predicates.arguments:
             yield Caveat(key, f"{key} is false, but gangproof still applies that filter")

@@ -16,9 +16,9 @@ from reference.manifests.core.objects import CORE
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.core.releases import Version, is_before
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.schemas.doubts import note_configuration
 from reference.manifests.volcano import GROUP, GROUP_NAMES, MIN_MEMBER, QUEUE_LABEL, QUEUE_NAME, TOPOLOGY_GROUP
 from reference.manifests.volcano.configuration import read_configuration, scheduler_conf
+from reference.manifests.volcano.unknown_keys import note_unknown_keys
 from reference.parsing.document import Field
 
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ def _settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> VolcanoSet
     if not found:
         return _assumed_settings(builder, groups)
     settings, caveats = read_configuration(found[0], notices)
-    note_configuration(found[0], _CONF, "SchedulerConfiguration", builder.index)
+    note_unknown_keys(found[0], builder.index)
     if any(each.value != found[0].value for each in found):
         text = f"the input has several Volcano configurations; the one at {found[0].location} is used"
         caveats.append(Caveat(_CONF, text, effects=Effect.ASSUMES))

@@ -33,7 +33,7 @@ from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.constraints import NODE_NAME, read_constraints
 from reference.manifests.core.leftovers import started_at
-from reference.manifests.core.objects import CORE, is_stored, timestamp
+from reference.manifests.core.objects import CORE, is_dumped, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.releases import last_start
 from reference.manifests.core.requests import effective_request
@@ -41,6 +41,7 @@ from reference.manifests.core.shapes import Shape
 from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota, note_placeholder_races
 from reference.manifests.quantity import kubernetes_quantity
+from reference.manifests.schemas.ignored_keys import IgnoredKeys
 from reference.manifests.yunikorn.gang_parts import GangParts
 from reference.manifests.yunikorn.labels import (
     ALLOW_PREEMPTION,
@@ -53,7 +54,12 @@ from reference.manifests.yunikorn.labels import (
 )
 from reference.manifests.yunikorn.namespaces import Namespace, read_namespace
 from reference.manifests.yunikorn.placement import PlacementManager, Submission
-from reference.manifests.yunikorn.task_groups import read_policy, read_task_groups
+from reference.manifests.yunikorn.task_groups import (
+    note_unknown_members,
+    note_unknown_parameters,
+    read_policy,
+    read_task_groups,
+)
 from reference.manifests.yunikorn.users import USER_LABEL, user_of
 from reference.parsing.document import Field, ManifestError
 
@@ -294,6 +300,7 @@ class ApplicationReader:
         builder = self._builder
         policy = next(filter(None, (pod.annotations.first(POLICY) for pod in (origin, *pods))), None)
         style, timeout = read_policy(policy, self._notices)
+        self._note_unknown_keys(header.name, origin, policy)
         active = [pod for pod in pods if pod.is_active]
         real = [pod for pod in pods if not is_placeholder(pod) and not pod.is_terminating]
         runs = any(pod.is_bound for pod in real)
@@ -320,6 +327,14 @@ class ApplicationReader:
         if age and age >= timeout and status.minimum > 1 and status.name not in self.without_placeholders:
             text = f"{header.name} is {age} s older than the scheduler, so it times out with its first placeholder"
             self._notices.caveats[Caveat("scheduler restart", text, header.name)] = None
+
+    def _note_unknown_keys(self, gang: str, origin: Pod, policy: Field | None) -> None:
+        written_in = origin.workload.source.field if origin.workload and origin.is_template else origin.source
+        ignored = IgnoredKeys(notices=self._notices, scheduler="YuniKorn", is_in_use=is_dumped(written_in), gang=gang)
+        if TASK_GROUPS in origin.annotations and self._groups(origin):
+            note_unknown_members(origin.annotations[TASK_GROUPS], ignored)
+        if policy is not None:
+            note_unknown_parameters(policy, ignored)
 
     def _task_group_parts(
         self, gang: str, origin: Pod, active: list[Pod], real: list[Pod], started: bool

@@ -18,6 +18,7 @@ from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.quantity import INT64_MAX, is_gpu
 from reference.manifests.yunikorn.queue_parts import (
     count_of,
+    note_unknown_properties,
     queue_properties,
     queue_resources,
     read_properties,
@@ -184,6 +185,7 @@ def _queue(
         raise name.error(f"a name below {above!r}")
     notices.place(PlaceOf.QUEUE, text, each)
     stated = read_properties(each.get("properties"), notices)  # inherited ones included
+    note_unknown_properties(each, notices, is_in_use=True)
     properties[text] = queue_properties(stated)
     children = tuple(_queue(child, text, notices, limits, properties) for child in each.list_of("children"))
     policy = each.get("sortingPolicy")

@@ -13,8 +13,10 @@ from typing import Final
 from reference.cluster import NOTHING, Caveat, Effect, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, QueueProperties
 from reference.manifests.core.durations import duration_ms
+from reference.manifests.core.templates import section
 from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, yunikorn_amount
+from reference.manifests.schemas.ignored_keys import IgnoredKeys
 from reference.parsing.document import Field, only_keys
 
 SORT_POLICY: Final = "application.sort.policy"
@@ -29,6 +31,7 @@ _CHOICES: Final[dict[str, tuple[str, ...]]] = {
     "preemption.policy": ("default", "fence", "disabled"),
 }
 _DELAYS: Final = ("preemption.delay", "quota.preemption.delay", f"{_BACKOFF}.delay")
+_NUMBERS: Final = ("priority.offset", _BACKOFF)
 
 
 @dataclasses.dataclass(frozen=True, slots=True)
@@ -96,17 +99,26 @@ def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:
             is_valid, expected = text in _CHOICES[name], f"one of {', '.join(_CHOICES[name])}"
         elif name in _DELAYS:
             is_valid, expected = duration_ms(text) > 0, "a positive duration such as 30s"
-        elif name in ("priority.offset", _BACKOFF):
+        elif name in _NUMBERS:
             is_valid, expected = int32(text) is not None, "a whole number"
         else:
-            notices.add(value, f"YuniKorn ignores the unknown queue property {name!r}", name, of_key=True)
-            is_valid, expected = True, ""
+            is_valid, expected = True, ""  # see note_unknown_properties
         if not is_valid:
             notices.add(value, f"{name} is {text!r}, not {expected}: YuniKorn uses the default", f"{name}={text}")
         elif name == _BACKOFF and int(text) > 0:
             notices.caveat(value, Caveat(name, f"{name} is not modelled: every pending pod is tried in each cycle"))
         result[name] = text if is_valid else ""
     return result
+
+
+def note_unknown_properties(holder: Field, notices: Notices, *, is_in_use: bool) -> None:
+    """Report the properties of a queue or a child template that the core skips."""
+    effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE  # properties set orders and preemption, and lift no limit
+    ignored = IgnoredKeys(notices=notices, scheduler="YuniKorn", is_in_use=is_in_use, effects=effects)
+    known = (*_CHOICES, *_DELAYS, *_NUMBERS)
+    for name, value in section(holder, "properties").members():
+        if name not in known:
+            ignored.note(value, "queue property", name, known)
 
 
 def inherited(properties: Mapping[str, str]) -> dict[str, str]:

@@ -70,7 +70,7 @@ def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices
         raise sources[1].invalid(f"the input has two queue configurations, {files}: pass only one")
     if configs:
         return read_queue_config(configs[0], notices)
-    return read_queue_config(_unpacked(config_maps[0]), notices, is_live=is_stored(config_maps[0]))
+    return read_queue_config(_unpacked(config_maps[0]), notices, config_maps[0])
 
 
 def shim_options(index: Index) -> dict[str, str]:

@@ -1,7 +1,7 @@
 """Reads and validates YuniKorn's queues.yaml.
 
 The rules and defaults are those of the core's config.go and configvalidator.go. A missing root queue is inserted, names
-are lowercased, properties are inherited, and unknown keys are errors.
+are lowercased, properties are inherited, and unknown keys are errors, because the core refuses the whole file.
 """
 
 from __future__ import annotations
@@ -17,6 +17,8 @@ from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.resources import NOTHING, Resources, total
 from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS, QueueProperties, YuniKornSettings
+from reference.manifests.core.objects import is_dumped, is_stored
+from reference.manifests.core.templates import section
 from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices, PlaceOf
 from reference.manifests.yunikorn.placement_rules import PlacementRule, Principals, RuleKind, read_acls, read_rule
 from reference.manifests.yunikorn.queue_parts import (
@@ -25,6 +27,7 @@ from reference.manifests.yunikorn.queue_parts import (
     count_of,
     flag,
     inherited,
+    note_unknown_properties,
     queue_properties,
     queue_resources,
     read_child_template,
@@ -91,8 +94,8 @@ def default_queues() -> QueueConfig:
     return QueueConfig(tree, rules=(PlacementRule(RuleKind.TAG, "namespace", create=True),), dynamic=(DEFAULT_QUEUE,))
 
 
-def read_queue_config(config: Field, notices: Notices, *, is_live: bool = False) -> QueueConfig:
-    """Read the ``default`` partition. Unless it ``is_live``, it may be shortened. Raise ManifestError."""
+def read_queue_config(config: Field, notices: Notices, config_map: Field | None = None) -> QueueConfig:
+    """Read the ``default`` partition. Unless its ``config_map`` is live, it may be shortened. Raise ManifestError."""
     only_keys(config, "partitions", "checksum", *(() if config.document.host else _REST_KEYS))
     partition = _default_partition(config.need("partitions", "a list of partitions"), notices)
     only_keys(
@@ -110,7 +113,13 @@ def read_queue_config(config: Field, notices: Notices, *, is_live: bool = False)
     built: dict[str, tuple[_Declared, QueueProperties]] = {}
     tree = QueueTree(_build(root, "", {}, notices, built))
     acls = {name: queue.acls for name, (queue, _) in built.items() if queue.acls}
-    is_from_rest_api = not config.document.host and config.get("checksum")
+    is_from_rest_api = not config.document.host and config.get("checksum") is not None
+    is_live = config_map is not None and is_stored(config_map)
+    is_in_use = is_from_rest_api or (config_map is not None and is_dumped(config_map))
+    for queue, _ in built.values():
+        if isinstance(queue.source.value, dict):  # not a root that YuniKorn inserts
+            note_unknown_properties(queue.source, notices, is_in_use=is_in_use)
+            note_unknown_properties(section(queue.source, "childtemplate"), notices, is_in_use=is_in_use)
     if not acls and (is_live or is_from_rest_api):
         acls = {ROOT: ()}
     elif not acls:

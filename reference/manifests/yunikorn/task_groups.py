@@ -18,6 +18,8 @@ from reference.manifests.core.neighbours import read_neighbours
 from reference.manifests.core.pods import Pod
 from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, base_name, parse_quantity
+from reference.manifests.schemas.ignored_keys import IgnoredKeys
+from reference.manifests.schemas.mistakes import EITHER_WAY, unknown_keys
 from reference.manifests.yunikorn.labels import TASK_GROUPS
 from reference.parsing.document import Field, ManifestError, embedded_json
 
@@ -29,6 +31,12 @@ _MEMBERS: Final = (
     "topologySpreadConstraints",
 )  # fmt: skip
 _CANONICAL: Final = {member.lower(): member for member in _MEMBERS}
+_TYPES_OF_A_POD: Final = {
+    "affinity": "core.v1.Affinity",
+    "tolerations": "[]core.v1.Toleration",
+    "topologySpreadConstraints": "[]core.v1.TopologySpreadConstraint",
+}
+_PARAMETERS: Final = ("gangSchedulingStyle", "placeholderTimeoutInSeconds")
 
 
 def read_task_groups(annotation: Field, namespace: str, notices: Notices) -> tuple[TaskGroup, ...]:
@@ -56,8 +64,32 @@ def placeholders_of(pod: Pod) -> tuple[TaskGroup, ...] | None:
         return None
 
 
+def note_unknown_members(annotation: Field, ignored: IgnoredKeys) -> None:
+    """Report the keys of valid task groups that we do not read."""
+    for group in embedded_json(annotation).elements():
+        for key, member in group.members():
+            name = _CANONICAL.get(key.lower())
+            if name is None:
+                ignored.note(member, "task-group key", key, _MEMBERS)
+            elif name in _TYPES_OF_A_POD:
+                # The shim may read these even so: it takes a key in any case, and the newer fields of Kubernetes.
+                for mistake in unknown_keys(member, _TYPES_OF_A_POD[name]):
+                    subject = f"{name}.{mistake.subject}"
+                    text = f"{subject} of a task group is unknown, and is not modelled"
+                    caveat = Caveat(subject, text, ignored.gang, effects=EITHER_WAY, is_about_input=True)
+                    ignored.notices.caveat(mistake.field, caveat)
+
+
+def note_unknown_parameters(annotation: Field, ignored: IgnoredKeys) -> None:
+    """Report the parts of ``schedulingPolicyParameters`` that the shim skips."""
+    for part in annotation.string().split():
+        key = part.partition("=")[0]
+        if key not in _PARAMETERS:
+            ignored.note(annotation, "scheduling policy parameter", key, _PARAMETERS)
+
+
 def _read_group(element: Field, namespace: str, notices: Notices) -> TaskGroup:
-    members = _members(element, notices)
+    members = _members(element)
     name, count, resources = members.get("name"), members.get("minMember"), members.get("minResource")
     if name is None:
         raise element.invalid("the task group has no name")
@@ -79,15 +111,13 @@ def _read_group(element: Field, namespace: str, notices: Notices) -> TaskGroup:
     )
 
 
-def _members(element: Field, notices: Notices) -> dict[str, Field]:
+def _members(element: Field) -> dict[str, Field]:
     found: dict[str, Field] = {}
     for key, member in element.members("a task group, a JSON object"):
         name = _CANONICAL.get(key.lower())
-        if name is None:
-            notices.add(member, f"YuniKorn ignores the unknown key {key!r} in a task group", key, of_key=True)
-        elif name in found:
+        if name in found:
             raise member.invalid(f"{name} is set twice, in two spellings", of_key=True)
-        else:
+        if name is not None:
             found[name] = member
     return found
 
@@ -138,7 +168,4 @@ def read_policy(annotation: Field | None, notices: Notices) -> tuple[GangStyle, 
             elif not re.fullmatch(r"[+-]?0+", value):
                 text = f"the timeout {value!r} is not a number of seconds: using {DEFAULT_TIMEOUT_SECONDS}"
                 notices.add(annotation, text, "timeout")
-        elif part:
-            text = f"YuniKorn ignores the unknown parameter {part!r}"
-            notices.add(annotation, text, f"parameter {key}")
     return style, timeout

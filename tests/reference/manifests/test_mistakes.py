@@ -66,6 +66,30 @@ def ray_job(cluster: Object | None = None, metadata: Object | None = None, **spe
     return obj("ray.io/v1", "RayJob", "train", metadata or {}, spec=own)
 
 
+def with_worker_groups(count: int) -> Object:
+    [group] = ray_cluster({"replicas": 1, "minReplicas": 1})["workerGroupSpecs"]
+    return ray_cluster(workerGroupSpecs=[group | {"groupName": f"g{number}"} for number in range(count)])
+
+
+def volcano_job(name: str, **spec: Any) -> Object:
+    tasks = [{"name": "worker", "replicas": 11, "template": template({"resources": {}})}]
+    return obj("batch.volcano.sh/v1alpha1", "Job", name, spec={"tasks": tasks, **spec})
+
+
+def stateful_set(name: str) -> Object:
+    return obj("apps/v1", "StatefulSet", name, spec=deployment(template(restartPolicy=None))["spec"])
+
+
+def leader_worker_set(name: str) -> Object:
+    group = {"size": 2, "workerTemplate": template(restartPolicy=None)}
+    return obj("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet", name, spec={"leaderWorkerTemplate": group})
+
+
+def spark(metadata: Object | None = None, **spec: Any) -> Object:
+    own = {"type": "Python", "driver": {"cores": 1}, "executor": {"instances": 1}, **spec}
+    return obj("sparkoperator.k8s.io/v1beta2", "SparkApplication", "pi", metadata or {}, spec=own)
+
+
 def doubts(folder: Path, *objects: Object) -> dict[str, str]:
     return dict(gangproof.schedule(written(folder / "cluster.json", [NODE, *objects])).doubts)
 
@@ -112,6 +136,10 @@ REFUSED = {
     "at most 63": job(name="a" * 64),
     "at most 61": job(name="a" * 62, completionMode="Indexed", completions=2),
     "at most 45": job_set("a" * 46),
+    "at most 52": stateful_set("a" * 53),
+    "no dot": stateful_set("db.v2"),
+    "at most 50": leader_worker_set("a" * 51),
+    "more than 6 worker groups": ray_job(with_worker_groups(7), IN_QUEUE),
     "begin with a letter": job_set("7b"),
     "containers.name": job(template({"name": "Main"})),
     "labels.model": job(metadata={"labels": {"model": "meta/llama"}}),
@@ -132,9 +160,6 @@ def test_a_refused_manifest_is_in_doubt_and_a_finding(tmp_path: Path, cause: str
     assert any(cause in finding.why for finding in gangproof.lint(tmp_path / "cluster.json").findings)
 
 
-SPARK = {"type": "Python", "driver": {"cores": 1}, "executor": {"instances": 1}}
-
-
 @pytest.mark.parametrize(
     "manifest",
     [
@@ -145,13 +170,16 @@ SPARK = {"type": "Python", "driver": {"cores": 1}, "executor": {"instances": 1}}
         deployment(template(restartPolicy=None)),
         ray_job(shutdownAfterJobFinishes=False),
         ray_job(metadata=IN_QUEUE),
-        obj(
-            "sparkoperator.k8s.io/v1beta2",
-            "SparkApplication",
-            "pi",
-            spec=SPARK | {"managedBy": "sparkoperator.k8s.io/spark-operator"},
-        ),
-        stored(job(template({"newerField": True}, restartPolicy=None))),
+        spark(managedBy="sparkoperator.k8s.io/spark-operator"),
+        stored(job(template({"securityContext": {"newerField": True}}, restartPolicy=None), newerField={})),
+        job(name="a" * 70, manualSelector=True),
+        volcano_job("a" * 54),
+        stateful_set("a" * 52),
+        leader_worker_set("a" * 50),
+        obj("kubeflow.org/v1", "MPIJob", "7b", spec={"mpiReplicaSpecs": {"Launcher": {"template": template()}}}),
+        spark(driver={"template": template({"resources": {"limits": {"cpu": 1.5}}})}),
+        ray_job(with_worker_groups(6), IN_QUEUE),
+        ray_job(with_worker_groups(7), IN_QUEUE, submissionMode="HTTPMode"),
     ],
 )
 def test_a_valid_manifest_is_not_in_doubt(tmp_path: Path, manifest: Object) -> None:
@@ -167,9 +195,50 @@ def test_yaml_is_typed_as_kubectl_types_it(tmp_path: Path) -> None:
         assert (not gangproof.schedule(path).doubts) is is_valid
 
 
-def test_a_newer_field_of_a_live_object_is_a_doubt_but_no_finding(tmp_path: Path) -> None:
-    assert "newer" in doubts(tmp_path, stored(job(futureRule=True)))["default/train"]
+def test_volcano_limits_the_name_of_each_pod_only_if_it_is_a_host_name(tmp_path: Path) -> None:
+    assert not doubts(tmp_path, volcano_job("a" * 54))
+    assert "at most 53" in str(doubts(tmp_path, volcano_job("a" * 54, plugins={"svc": []})))
+    assert "at most 54" in str(doubts(tmp_path, volcano_job("a" * 55)))
+
+
+@pytest.mark.parametrize(
+    "live",
+    [
+        [job(futureRule=True)],
+        [job(template({"resources": {"limts": {GPU: 99}}}))],
+        [obj("v1", "Pod", "train", **template(affinity={"nodeAfinity": {"required": True}}))],
+        [ray_job(ray_cluster({"hosts": 0}))],
+        [job(), obj("v1", "ResourceQuota", "q", spec={"limits": {GPU: 0}})],
+        [job(metadata=IN_QUEUE), QUEUES[0] | {"spec": {"nodeLabel": {"a": "b"}}}, *QUEUES[1:]],
+    ],
+)
+def test_a_newer_field_of_a_live_object_is_a_doubt_but_no_finding(tmp_path: Path, live: list[Object]) -> None:
+    [doubt] = doubts(tmp_path, *map(stored, live)).values()
+    assert "newer" in doubt
     assert not gangproof.lint(tmp_path / "cluster.json").findings
+
+
+@pytest.mark.parametrize(
+    "edited",
+    [
+        obj("batch.volcano.sh/v1alpha1", "Job", "v", spec={"tasks": [{"count": 99, "template": template()}]}),
+        job(template({"resource": {"limits": {GPU: 99}}})),
+        job(metadata={"lables": {"kueue.x-k8s.io/queue-name": "team"}}),
+        obj("v1", "Node", "n2", spec={"cordoned": True}, status=NODE["status"]),
+    ],
+)
+def test_a_slip_anywhere_in_an_edited_copy_is_a_doubt(tmp_path: Path, edited: Object) -> None:
+    copied = tmp_path / "copy.json"
+    copied.write_text(json.dumps(stored(edited)))
+    assert gangproof.schedule([written(tmp_path / "nodes.json", [NODE, job(name="other")]), copied]).doubts
+
+
+def test_a_slip_in_a_patch_of_a_live_object_is_a_caveat(tmp_path: Path) -> None:
+    cluster = written(tmp_path / "cluster.json", [NODE, *map(stored, QUEUES), stored(job(metadata=IN_QUEUE))])
+    patch = tmp_path / "patch.json"
+    patch.write_text(json.dumps(QUEUES[1] | {"spec": {"preemption": {"withinQueue": "LowerPriority"}}}))
+    caveats = gangproof.what_if(cluster, patches=[patch]).caveats
+    assert "spec.preemption.withinQueue" in [caveat.subject for caveat in caveats]
 
 
 @pytest.mark.parametrize(
@@ -203,9 +272,9 @@ TIERS = [{"plugins": [{"name": "gang", "KEY": True}, {"name": "predicates"}]}]
 @pytest.mark.parametrize(
     ("configuration", "valid_key", "work"),
     [
-        (KUBE_SCHEDULER | {"KEY": []}, "profiles", [job()]),
+        (KUBE_SCHEDULER | {"KEY": [{}]}, "profiles", [job()]),
         (KUBE_SCHEDULER | {"profiles": [{"pluginConfig": [FIT]}]}, "scoringStrategy", [job()]),
-        (KUEUE_CONFIGURATION | {"KEY": {}}, "waitForPodsReady", [*QUEUES, job(metadata=IN_QUEUE)]),
+        (KUEUE_CONFIGURATION | {"KEY": {"timeout": "5m"}}, "waitForPodsReady", [*QUEUES, job(metadata=IN_QUEUE)]),
         ({"actions": "enqueue, allocate", "tiers": TIERS}, "enableJobReady", [job(template(schedulerName="volcano"))]),
     ],
 )
@@ -218,7 +287,69 @@ def test_an_unknown_key_of_a_new_configuration_is_a_doubt(
 
     assert not doubts(tmp_path, config_map(valid_key), *work)
     assert "zzz" in doubts(tmp_path, config_map("zzz"), *work)["default/train"]
-    assert not doubts(tmp_path, stored(config_map("zzz")), *work)
+    is_skipped_by_the_scheduler = "tiers" in configuration
+    live = gangproof.schedule(written(tmp_path / "live.json", [NODE, stored(config_map("zzz")), *work]))
+    assert any("zzz" in caveat.text for caveat in live.snapshot.caveats)
+    assert (not live.doubts) is is_skipped_by_the_scheduler
+
+
+def volcano_conf(plugin: Object, *actions: Object) -> list[Object]:
+    plugins = [{"name": "gang"}, plugin] + [{"name": "predicates"}] * (plugin["name"] != "predicates")
+    conf = {"actions": "enqueue, allocate", "tiers": [{"plugins": plugins}], "configurations": actions}
+    config_map = obj("v1", "ConfigMap", "scheduler", data={"volcano-scheduler.conf": json.dumps(conf)})
+    return [config_map, job(template(schedulerName="volcano"))]
+
+
+def yunikorn_gang(queue: Object | None = None, group: Object | None = None, parameters: str = "") -> list[Object]:
+    queues = [{"name": "root", "submitacl": "*", "queues": [{"name": "default", **(queue or {})}]}]
+    queues_yaml = json.dumps({"partitions": [{"name": "default", "queues": queues}]})
+    groups = [{"name": "main", "minMember": 1, "minResource": {GPU: 1}, **(group or {})}]
+    stated = {"task-groups": json.dumps(groups), "task-group-name": "main", "schedulingPolicyParameters": parameters}
+    metadata = {
+        "labels": {"applicationId": "train", "queue": "root.default"},
+        "annotations": {f"yunikorn.apache.org/{key}": text for key, text in stated.items()},
+    }
+    pod = obj("v1", "Pod", "train", metadata, **template(schedulerName="yunikorn"))
+    return [obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": queues_yaml}), pod]
+
+
+SKIPPED_BY_THE_SCHEDULER = {
+    "binpack.weight": lambda key: volcano_conf({"name": "binpack", "arguments": {key: 5}}),
+    f"binpack.resources.{GPU}": lambda key: volcano_conf(
+        {"name": "binpack", "arguments": {"binpack.resources": GPU, key: 5}}
+    ),
+    "predicateErrorCacheEnable": lambda key: volcano_conf(
+        {"name": "drf"}, {"name": "allocate", "arguments": {key: False}}
+    ),
+    "priority.offset": lambda key: yunikorn_gang({"properties": {key: "5"}}),
+    "preemption.delay": lambda key: yunikorn_gang({"childtemplate": {"properties": {key: "5s"}}}),
+    "NODESELECTOR": lambda key: yunikorn_gang(group={key: {}}),
+    "placeholderTimeoutInSeconds": lambda key: yunikorn_gang(parameters=f"{key}=60"),
+}
+
+
+@pytest.mark.parametrize("valid_key", SKIPPED_BY_THE_SCHEDULER)
+def test_a_key_that_the_scheduler_skips_is_a_doubt_unless_it_is_in_use(tmp_path: Path, valid_key: str) -> None:
+    objects = SKIPPED_BY_THE_SCHEDULER[valid_key]
+
+    def answer(*inputs: Any) -> Any:
+        return gangproof.explain_pending([written(tmp_path / "nodes.json", [NODE]), *inputs])
+
+    assert answer(written(tmp_path / "valid.json", objects(valid_key))).exit_status == 0
+    assert answer(written(tmp_path / "new.json", objects("zzz"))).exit_status == 3
+    live = list(map(stored, objects("zzz")))
+    in_use = answer(written(tmp_path / "live.json", live))
+    assert in_use.exit_status == 0
+    assert any("zzz" in caveat.text for caveat in in_use.caveats)
+    copies = tmp_path / "copies.yaml"
+    copies.write_text(yaml.safe_dump_all(live))
+    assert answer(copies).exit_status == 3
+
+
+def test_settings_that_the_scheduler_reads_and_we_do_not_are_doubts(tmp_path: Path) -> None:
+    proportional = volcano_conf({"name": "predicates", "arguments": {"predicate.ProportionalEnable": True}})
+    assert doubts(tmp_path, *map(stored, proportional))
+    assert doubts(tmp_path, *map(stored, yunikorn_gang(group={"tolerations": [{"operator": "Exists", "Key": "gpu"}]})))
 
 
 def test_a_mistake_in_a_ray_cluster_leaves_its_demand_unknown(tmp_path: Path) -> None:

@@ -190,7 +190,7 @@ POLICIES = [
     ("placeholderTimeoutInSeconds=1m", GangStyle.SOFT, 900, "'1m' is not a number of seconds"),
     ("placeholderTimeoutInSeconds=-5", GangStyle.SOFT, 900, "'-5' is not a number of seconds"),
     ("placeholderTimeoutInSeconds=60,gangSchedulingStyle=Hard", GangStyle.SOFT, 900, "not a number of seconds"),
-    ("timeout=5 gangSchedulingStyle=Hard", GangStyle.HARD, 900, "'timeout=5'"),
+    ("timeout=5 gangSchedulingStyle=Hard", GangStyle.HARD, 900, "'timeout'"),
 ]
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from reference.cluster import GangState, ReasonCode, total
-from reference.manifests.schemas.table import spec_keys, versions_of
+from reference.manifests.schemas.table import table, versions_of
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.schedulers.ray.cluster_files import read_files
@@ -184,8 +184,8 @@ resourceClaims resources hostnameOverride workloadRef schedulingGroup evictionRe
 
 def test_the_schemas_cover_pod_spec_and_every_kind():
     """A key that a new release adds to pods counts as harmless, so decide whether it is before you add it here."""
-    assert spec_keys("", "Pod") == set(POD_SPEC.split())
-    assert all(spec_keys(group, kind) for group, kind in ADAPTERS)
+    assert table().structs["core.v1.PodSpec"].keys() == set(POD_SPEC.split())
+    assert all(versions_of(group, kind) for group, kind in ADAPTERS)
 
 
 @pytest.mark.parametrize(
