@@ -112,12 +112,19 @@ def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:
 
 
 def note_unknown_properties(holder: Field, notices: Notices, *, is_in_use: bool) -> None:
-    """Report the properties of a queue or a child template that the core skips."""
+    """Report the properties of a queue or a child template that the core skips.
+
+    Users may keep properties of their own there, such as ``owner`` or ``example.com/team``, and those are harmless.
+    A dot without a domain is the form of the core's own names.
+    """
     effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE  # properties set orders and preemption, and lift no limit
     ignored = IgnoredKeys(notices=notices, scheduler="YuniKorn", is_in_use=is_in_use, effects=effects)
     known = (*_CHOICES, *_DELAYS, *_NUMBERS)
     for name, value in section(holder, "properties").members():
-        if name not in known:
+        is_users_own = "." not in name or "/" in name
+        if is_users_own:
+            notices.add(value, f"YuniKorn ignores the unknown queue property {name!r}", name, of_key=True)
+        elif name not in known:
             ignored.note(value, "queue property", name, known)
 
 

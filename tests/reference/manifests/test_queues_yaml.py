@@ -136,8 +136,17 @@ def test_node_sort_policy(load_objects: Load) -> None:
     assert read(load_objects, text).cluster.node_sort_policy == "binpacking"
 
 
-@pytest.mark.parametrize("stated", ["application.sort.policy: Fair", "priority.offset: high", "preemption.delay: soon"])
-def test_an_invalid_property_is_a_warning(stated: str, load_objects: Load) -> None:
+@pytest.mark.parametrize(
+    "stated",
+    [
+        "owner: ann",
+        "example.com/owner: ann",
+        "application.sort.policy: Fair",
+        "priority.offset: high",
+        "preemption.delay: soon",
+    ],
+)
+def test_a_users_own_or_an_invalid_property_is_a_warning(stated: str, load_objects: Load) -> None:
     result = read(load_objects, root(f"[{{name: a, properties: {{{stated}}}}}]"))
     assert [warning.line for warning in result.warnings] == [3]
     assert result.cluster == read(load_objects, root("[{name: a}]")).cluster
