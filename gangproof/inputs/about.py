@@ -39,6 +39,11 @@ class AboutCluster(Answer):
         return as_modelled_by(release_of(self.snapshot.system, self.snapshot.release), self.policy_names)
 
     @property
+    def has_unapplied_manifests(self) -> bool:
+        """Whether no API server has seen some manifest, so that one may still refuse it for a reason that we lack."""
+        return self.snapshot.has_unapplied_manifests
+
+    @property
     def slips(self) -> list[str]:
         """The likely mistakes in the names of resources and the order of gangs."""
         return [*name_warnings(self.snapshot), *order_warnings(self.snapshot)]

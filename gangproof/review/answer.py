@@ -58,8 +58,7 @@ def review_document(result: Reviewed, *, verbose: bool = False, with_fixes: bool
         yield from _whole(review) if verbose else _fitted(result)
     elif changes.regressions and isinstance(review.subject.question, Cluster) and review.subject.has_gangs:
         yield _SEARCH_FOR_FIXES
-    question = review.subject.question
-    yield validation_line(isinstance(question, Cluster) and question.has_unapplied_manifests)
+    yield validation_line(review.subject.has_unapplied_manifests)
     yield release_line(review.subject.release)
 
 

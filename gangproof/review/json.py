@@ -7,10 +7,11 @@ from dataclasses import dataclass
 from typing import TypedDict
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.output.json_views import At, View, each
+from gangproof.output.json_views import At, Key, View, each
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stranded
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
+from gangproof.placements.wording.placement import VALIDATION_KEY
 from gangproof.review.actions import Action, actions
 from gangproof.review.build import Review
 from gangproof.review.difference import Change, Changes
@@ -223,6 +224,7 @@ _REVIEW = View(
     "subject.title subject.system subject.release advisories placed.gap",
     At("placed", Placed.idle_json),
     "placed.dropped placed.refusals cautions subject.warnings samples loops",
+    Key(VALIDATION_KEY.name, VALIDATION_KEY.description, "subject.has_unapplied_manifests"),
     At(_snapshot, SNAPSHOT),
     checks=each("checks", _CHECK),
     launches=_launches,

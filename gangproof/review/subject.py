@@ -51,6 +51,11 @@ class Subject:
         return release_of(self.system.value, self.question.release)
 
     @property
+    def has_unapplied_manifests(self) -> bool:
+        """Whether no API server has seen some manifest of the cluster."""
+        return isinstance(self.question, Cluster) and self.question.has_unapplied_manifests
+
+    @property
     def has_gangs(self) -> bool:
         """Whether it has work to judge. Services that simply run are a part of the configuration."""
         if not isinstance(self.question, Cluster):

@@ -17,6 +17,7 @@ from gangproof.placements.json import (
     native_cluster,
     summarise,
 )
+from gangproof.placements.wording.placement import VALIDATION_KEY
 from solver_placement.comparison.regrets import Regret
 from solver_placement.comparison.results import PolicyResult
 
@@ -133,6 +134,7 @@ COMPARE = View(
     """Policies beside the optimum. dropped_rules are ignored or simplified for every policy and for the optimum.
     unplaceable has the cause for each gang that is known not to fit beside the running pods, even alone.""",
     "objectives comparison.witness_note warnings release owners dropped_rules unplaceable",
+    VALIDATION_KEY,
     At(_compared_snapshot, SNAPSHOT),
     policies=each(_policies, _POLICY),
     optimal=At("comparison", _OPTIMUM),

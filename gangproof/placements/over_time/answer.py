@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from gangproof.output.document import Block, Figure, Headline, Hint, Lines, Table
 from gangproof.output.text import WIDTH, counted
 from gangproof.placements.simulate.answer import span, unit_for
-from gangproof.placements.wording.placement import caveat_list, release_line, unknown_text
+from gangproof.placements.wording.placement import caveat_list, release_line, unknown_text, validation_line
 from reference.errors import series
 from reference.simulation.estimates import Estimate
 from reference.simulation.jobs import JobState
@@ -34,6 +34,7 @@ def over_time_document(result: ComparedOverTime) -> Iterator[Block]:
     yield Figure("The jobs that wait and run under each policy", lambda: timelines(runs, seed))
     yield Figure("The share of the jobs that have started after each wait", lambda: waits(runs, seed))
     yield caveat_list(result.caveats)
+    yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
 
 

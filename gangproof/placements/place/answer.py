@@ -13,6 +13,7 @@ from gangproof.placements.launches.answer import best_launches_summary, doubt_no
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.nodes import node_figure
 from gangproof.placements.wording.placement import (
+    VALIDATION_KEY,
     caveat_list,
     incomplete_gangs,
     placement_tables,
@@ -41,7 +42,7 @@ def place_document(result: Placed) -> Iterator[Block]:
     yield caveat_list(result.caveats)
     phases = [(phase.name, phase.value, phase.bound) for phase in result.phases]
     yield Details("The objectives and their bounds", lambda: [Table(("objective", "value", "bound"), phases)])
-    yield validation_line(result.snapshot.has_unapplied_manifests)
+    yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
 
 
@@ -95,6 +96,7 @@ PLACE = View(
     With doubts, status holds only for the input as it was read.""",
     SOLUTION,
     "launched launches doubts refusals warnings release owners",
+    VALIDATION_KEY,
     At(_placed_snapshot, SNAPSHOT),
     pending=owned_pending,
     phases=each("phases", PHASE),

@@ -14,7 +14,13 @@ from gangproof.placements.compare.answer.losses import nothing_placed_hint
 from gangproof.placements.compare.answer.notes import caveat_paragraphs
 from gangproof.placements.rankings.advice import advised, does_harm, shown_policies, subject_of
 from gangproof.placements.wording.amounts import resource_noun
-from gangproof.placements.wording.placement import doubts_first, release_line, unknown_text
+from gangproof.placements.wording.placement import (
+    VALIDATION_KEY,
+    doubts_first,
+    release_line,
+    unknown_text,
+    validation_line,
+)
 from reference.errors import one_line, series
 from reference.framework.registry import is_external
 
@@ -40,6 +46,7 @@ def ranking_document(ranking: Ranking, *, verbose: bool = False) -> Iterator[Blo
     caveats = doubts_first(ranking.caveats)
     yield Only(Medium.TERMINAL, [Lines(caveat_paragraphs(caveats, None if verbose else _SHOWN_CAVEATS))])
     yield Only(~Medium.TERMINAL, [Lines(caveat_paragraphs(caveats, None))])
+    yield validation_line(ranking.has_unapplied_manifests)
     yield release_line(ranking.release)
 
 
@@ -160,5 +167,6 @@ RANKING = View(
     CPUs are in thousandths. ended_by is set if samples or worst cases are missing. doubts has the jobs about which the
     real scheduler may decide otherwise than its model, with the reason.""",
     "resource samples seed shapes fill ended_by doubts dropped_rules caveats warnings release",
+    VALIDATION_KEY,
     policies=each("policies", _POLICY),
 )

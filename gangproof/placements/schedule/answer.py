@@ -13,6 +13,7 @@ from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owne
 from gangproof.placements.wording.amounts import show_resources
 from gangproof.placements.wording.nodes import node_figure
 from gangproof.placements.wording.placement import (
+    VALIDATION_KEY,
     caveat_list,
     incomplete_gangs,
     placement_tables,
@@ -39,7 +40,7 @@ def schedule_document(result: Scheduled, *, edition: object = None) -> Iterator[
         yield from _fair_shares(result)
     yield from incomplete_gangs(result.snapshot, result.placement)
     yield caveat_list(result.caveats)
-    yield validation_line(result.snapshot.has_unapplied_manifests)
+    yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
 
 
@@ -106,5 +107,6 @@ SCHEDULE = View(
     At("placement", PLACEMENT),
     At(_snapshot, SNAPSHOT),
     "usage refusals seconds warnings after_timeouts doubts release owners violations",
+    VALIDATION_KEY,
     pending=owned_pending,
 )

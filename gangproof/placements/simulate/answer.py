@@ -13,6 +13,7 @@ from gangproof.placements.wording.placement import (
     caveat_list,
     release_line,
     unknown_text,
+    validation_line,
 )
 from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
@@ -42,6 +43,7 @@ def simulation_document(result: Simulated) -> Iterator[Block]:
     lost += [(job.name, job.why_unfinished) for job in jobs if not job.state.is_over]
     yield Table(("gang", "not finished because"), lost, may_be_cut=True)
     yield caveat_list(result.caveats)
+    yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
 
 

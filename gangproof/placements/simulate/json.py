@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TypedDict
 
 from gangproof.output.json_views import At, View, Writer, each
+from gangproof.placements.wording.placement import VALIDATION_KEY
 from reference.simulation import Run
 from reference.simulation.jobs import JobState, TrackedJob
 from reference.simulation.metrics import PERCENTILES, Times
@@ -71,6 +72,7 @@ SIMULATION = View(
     "policy order strict options seed",
     At("run.metrics", _METRICS),
     "seconds caveats warnings release owners skipped_rows doubts status gap violations has_drawn_ties",
+    VALIDATION_KEY,
     completion_bound_ms="completion_bound",
     jobs=each("run.jobs", _job),
     log_entries=At("run", _log_entries),
@@ -107,6 +109,7 @@ OVER_TIME = View(
     "ComparisonOverTime",
     "Several policies or seeds on the same jobs. Times are in milliseconds, and an undefined metric is null.",
     "seeds status caveats warnings release owners skipped_rows doubts violations",
+    VALIDATION_KEY,
     completion_bound_ms="completion_bound",
     policies=each("policies", _POLICY),
 )

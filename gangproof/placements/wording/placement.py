@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
 
 from gangproof.analysis.profiles.releases import Release
 from gangproof.output.document import Block, Hint, Labelled, Lines, Table
+from gangproof.output.json_views import Key
 from gangproof.output.text import MAX_ROWS, NO_BREAK, WIDTH, counted
 from gangproof.placements.wording.amounts import show_resources
 from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
@@ -117,6 +119,13 @@ def unknown_text(doubts: Mapping[str, str]) -> str:
 def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:
     """Put last the caveats that only name a default, or that change no answer."""
     return sorted(caveats, key=lambda each: each.effects in (Effect.NONE, Effect.ASSUMES))
+
+
+VALIDATION_KEY: Final = Key(
+    "has_unapplied_manifests",
+    "True if some manifest was never applied. Only its schema and the common refusals are checked.",
+)
+"""What ``validation_line`` says, in JSON."""
 
 
 def validation_line(has_unapplied_manifests: bool) -> Block:

@@ -14,7 +14,7 @@ from gangproof.placements.compare.answer.regrets import weight_text
 from gangproof.placements.json import native_cluster
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
-from gangproof.placements.wording.placement import caveat_list, unknown_text
+from gangproof.placements.wording.placement import VALIDATION_KEY, caveat_list, unknown_text, validation_line
 
 if TYPE_CHECKING:
     from gangproof.placements.worst_case.api import WorstCase
@@ -30,6 +30,7 @@ def worst_case_document(result: WorstCase) -> Iterator[Block]:
     yield node_figure(result.cluster, placements)
     yield folded_nodes(placements)
     yield caveat_list(result.caveats)
+    yield validation_line(result.has_unapplied_manifests)
 
 
 def _sentences(result: WorstCase) -> Iterator[Block]:
@@ -76,5 +77,6 @@ WORST_CASE = View(
     If tie_seed is set, the policy needs it as an option to repeat the loss.""",
     "policy resource loss weight mean_loss samples steps is_out_of_time seed tie_seed",
     "doubts caveats warnings release",
+    VALIDATION_KEY,
     cluster=At("cluster", native_cluster),
 )

@@ -10,7 +10,7 @@ from gangproof.output.document import Block, Headline, Section
 from gangproof.output.json_views import At, View, each, texts
 from gangproof.output.rows import Row
 from gangproof.output.text import counted
-from gangproof.placements.wording.placement import validation_line
+from gangproof.placements.wording.placement import VALIDATION_KEY, validation_line
 from gangproof.review.lint.rules import SOURCES, Finding
 from reference.errors import InputWarning
 
@@ -29,6 +29,7 @@ FINDING = View(
 LINT = View(
     "LintAnswer",
     "Gangs that cannot be admitted or that can deadlock.",
+    VALIDATION_KEY,
     findings=each("findings", FINDING),
     warnings=At("warnings", texts),
 )

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 
 from gangproof.output.json_views import At, Key, View, each
 from gangproof.placements.json import PendingJson, pending_json
+from gangproof.placements.wording.placement import VALIDATION_KEY
 from reference.cluster import Assignment
 
 if TYPE_CHECKING:
@@ -105,6 +106,7 @@ _PENDING_KEYS = (
     At("explanation", _EXPLANATION),  # it has no key of its own, so its keys join these
     Key("caveats", "What is not known or not modelled, and could change an answer."),
     Key("warnings", "What was assumed or skipped while reading the input."),
+    VALIDATION_KEY,
     Key("release", "The running and the modelled release of the scheduler."),
     Key("owner", "The owner of the gang that was asked about."),
     Key("samples", "The sample runs of the pools with a gang that is undecided."),

@@ -46,7 +46,7 @@ def what_if_document(result: WhatIf, *, verbose: bool = False) -> Iterator[Block
     if _needs_help(result):
         yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])
     yield doubt_list(changed, caveats) if changed else caveat_list(result.caveats, caveats)
-    yield validation_line(result.snapshot.has_unapplied_manifests)
+    yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
 
 

@@ -330,14 +330,14 @@ SKIPPED_BY_THE_SCHEDULER = {
 
 @pytest.mark.parametrize("valid_key", SKIPPED_BY_THE_SCHEDULER)
 def test_a_key_that_the_scheduler_skips_is_a_doubt_unless_it_is_in_use(tmp_path: Path, valid_key: str) -> None:
-    objects = SKIPPED_BY_THE_SCHEDULER[valid_key]
+    objects, unknown_key = SKIPPED_BY_THE_SCHEDULER[valid_key], "zzz.zzz"
 
     def answer(*inputs: Any) -> Any:
         return gangproof.explain_pending([written(tmp_path / "nodes.json", [NODE]), *inputs])
 
     assert answer(written(tmp_path / "valid.json", objects(valid_key))).exit_status == 0
-    assert answer(written(tmp_path / "new.json", objects("zzz"))).exit_status == 3
-    live = list(map(stored, objects("zzz")))
+    assert answer(written(tmp_path / "new.json", objects(unknown_key))).exit_status == 3
+    live = list(map(stored, objects(unknown_key)))
     in_use = answer(written(tmp_path / "live.json", live))
     assert in_use.exit_status == 0
     assert any("zzz" in caveat.text for caveat in in_use.caveats)
@@ -364,10 +364,25 @@ def test_a_mistake_in_a_ray_cluster_leaves_its_demand_unknown(tmp_path: Path) ->
     assert gangproof.lint(manifest).exit_status == 1
 
 
-@pytest.mark.parametrize("command", [gangproof.schedule, gangproof.explain_pending, gangproof.lint])
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    "command",
+    [
+        gangproof.schedule,
+        gangproof.explain_pending,
+        gangproof.lint,
+        gangproof.place,
+        gangproof.review_cluster,
+        gangproof.compare,
+        gangproof.simulate_cluster,
+        lambda path: gangproof.rank(path, ["first-fit", "best-fit"], samples=2),
+    ],
+)
 def test_only_an_answer_about_new_manifests_says_that_validation_is_left_out(tmp_path: Path, command: Any) -> None:
-    assert "--dry-run" in str(command(written(tmp_path / "new.json", [NODE, job()])))
-    assert "--dry-run" not in str(command(written(tmp_path / "live.json", [NODE, stored(job())])))
+    for manifest, is_new in ((job(), True), (stored(job()), False)):
+        answer = command(written(tmp_path / f"{is_new}.json", [NODE, manifest]))
+        assert ("--dry-run" in str(answer)) is is_new
+        assert f'"has_unapplied_manifests": {json.dumps(is_new)}' in json.dumps(gangproof.to_json(answer))
 
 
 @pytest.mark.parametrize("has_spec", [False, True])

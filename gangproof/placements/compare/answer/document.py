@@ -22,7 +22,7 @@ from gangproof.placements.compare.answer.table import (
     row_name,
     with_equal_rows_merged,
 )
-from gangproof.placements.wording.placement import release_line
+from gangproof.placements.wording.placement import release_line, validation_line
 from reference.errors import series
 
 if TYPE_CHECKING:
@@ -107,7 +107,7 @@ def _screen(
     footnotes = [optimum_remark(report, is_view=is_view)]
     footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]
     footnotes += caveat_paragraphs(shown_caveats(report), caveats)
-    yield Lines([*footnotes, release_line(report.release)])
+    yield Lines([*footnotes, validation_line(report.has_unapplied_manifests), release_line(report.release)])
     if policies > MAX_EXPLAINED_POLICIES:
         yield picture_of_gaps(report)
     if picture:
