@@ -130,7 +130,7 @@ VALIDATION_KEY: Final = Key(
 
 def validation_line(has_unapplied_manifests: bool) -> Block:
     """Return a paragraph that says that an API server may refuse manifests for reasons that we do not know."""
-    text = "other validation of new manifests (kubectl apply --dry-run=server)"
+    text = "other validation of new manifests (try a server-side dry run)"
     return Labelled("not checked", text) if has_unapplied_manifests else ""
 
 

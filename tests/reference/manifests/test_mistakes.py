@@ -195,6 +195,19 @@ def test_yaml_is_typed_as_kubectl_types_it(tmp_path: Path) -> None:
         assert (not gangproof.schedule(path).doubts) is is_valid
 
 
+def test_the_name_of_a_train_job_names_a_service(tmp_path: Path) -> None:
+    train_job = obj("trainer.kubeflow.org/v1alpha1", "TrainJob", "7b", spec={"runtimeRef": {"name": "torch"}})
+    findings = gangproof.lint(written(tmp_path / "cluster.json", [NODE, train_job])).findings
+    assert any("begin with a letter" in finding.why for finding in findings)
+
+
+def test_kueue_runs_spark_only_in_cluster_mode(tmp_path: Path) -> None:
+    configuration = KUEUE_CONFIGURATION | {"integrations": {"frameworks": ["sparkoperator.k8s.io/sparkapplication"]}}
+    config_map = obj("v1", "ConfigMap", "kueue", data={"c": json.dumps(configuration)})
+    assert not doubts(tmp_path, *QUEUES, config_map, spark(IN_QUEUE, mode="cluster"))
+    assert "mode" in str(doubts(tmp_path, *QUEUES, config_map, spark(IN_QUEUE, mode="client")))
+
+
 def test_volcano_limits_the_name_of_each_pod_only_if_it_is_a_host_name(tmp_path: Path) -> None:
     assert not doubts(tmp_path, volcano_job("a" * 54))
     assert "at most 53" in str(doubts(tmp_path, volcano_job("a" * 54, plugins={"svc": []})))
@@ -381,7 +394,7 @@ def test_a_mistake_in_a_ray_cluster_leaves_its_demand_unknown(tmp_path: Path) ->
 def test_only_an_answer_about_new_manifests_says_that_validation_is_left_out(tmp_path: Path, command: Any) -> None:
     for manifest, is_new in ((job(), True), (stored(job()), False)):
         answer = command(written(tmp_path / f"{is_new}.json", [NODE, manifest]))
-        assert ("--dry-run" in str(answer)) is is_new
+        assert ("dry run" in str(answer)) is is_new
         assert f'"has_unapplied_manifests": {json.dumps(is_new)}' in json.dumps(gangproof.to_json(answer))
 
 
