@@ -11,6 +11,8 @@ A result only states its blocks and its exit status::
 
 ``print(result)``, ``result.markdown()``, its view in a notebook and its truth value all follow from those. The
 functions below add the *notices*, the warnings that a command sends to standard error, where there is no such stream.
+Two kinds come before the answer: the *alarm*, which says that a placement or a policy breaks a rule, and the *slips*,
+likely mistakes in the input that may explain the answer.
 """
 
 from __future__ import annotations
@@ -110,15 +112,19 @@ def as_markdown(result: Answer, **options: Any) -> str:
 def without_notices(result: Answer, **options: Any) -> list[Block]:
     """Return what a command prints on standard output. Its warnings go to standard error."""
     alarm = alarm_of(result)
-    return _with_owners(result, [*([Headline(alarm)] if alarm else []), *result.document(**options)])
+    blocks: list[Block] = [Headline(alarm)] if alarm else []
+    blocks += result.document(**options)
+    return _with_owners(result, blocks)
 
 
 def with_notices(result: Answer, **options: Any) -> list[Block]:
     """Return the document with each warning that it does not state itself."""
     blocks = without_notices(result, **options)
-    if slips := slips_of(result):
+    slips = slips_of(result)
+    if slips:
         blocks.insert(1 if alarm_of(result) else 0, _warnings(slips))
-    return [*blocks, *_with_owners(result, [_warnings(unsaid(result, to_text(blocks)))])]
+    other_warnings = _warnings(unsaid(result, to_text(blocks)))
+    return [*blocks, *_with_owners(result, [other_warnings])]
 
 
 def as_view(result: Answer) -> list[Block]:
@@ -144,6 +150,7 @@ def _warnings(texts: Iterable[str]) -> Lines:
 
 
 def _with_owners(result: Answer, blocks: list[Block]) -> list[Block]:
+    """Show the owner of each gang whose name a controller has generated, if the result has ``display_names``."""
     names = getattr(result, "display_names", None)
     return list(edited(blocks, owner_names(names))) if names else blocks
 
@@ -162,7 +169,8 @@ def short_repr(result: Any) -> str:
     names = [field.name for field in dataclasses.fields(result) if field.repr]
     if hasattr(type(result), "outcome") and "outcome" not in names:
         names.insert(0, "outcome")
-    return f"{type(result).__name__}({', '.join(f'{name}={_brief(getattr(result, name))}' for name in names)})"
+    fields = ", ".join(f"{name}={_brief(getattr(result, name))}" for name in names)
+    return f"{type(result).__name__}({fields})"
 
 
 def _brief(value: object) -> str:

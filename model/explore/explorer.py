@@ -1,4 +1,19 @@
-"""`explore`: decides the properties of a machine by visiting every reachable state."""
+"""`explore`: decides the properties of a machine by visiting every reachable state.
+
+At fixed sizes a machine has finitely many states. So a breadth-first search decides an invariant, and the first
+violation that it meets has a shortest trace::
+
+    verdict = explore(machine, time_limit=60)
+    verdict["quota_holds"].how        # such as "all 1,204 states", or "violated after 5 steps"
+
+An `Exploration` only connects the four steps, each of which has its own module:
+
+1. `pack` unrolls the machine into a program over states that are packed into words.
+2. `Native` compiles that program to machine code.
+3. `Search` visits the states. It notes where each *event* first occurs: a violation, a goal or a premise. The states
+   are divided among *shards*, so that threads can work side by side.
+4. `Judge` turns those events into a verdict for each property, and `Recovery` rebuilds the traces.
+"""
 
 from __future__ import annotations
 
@@ -14,28 +29,22 @@ from numpy.typing import NDArray
 from model.explore.codegen.native import Native
 from model.explore.coverage.audit import audited
 from model.explore.coverage.unseen import unseen
+from model.explore.judging import Judge
 from model.explore.liveness.liveness import Liveness
 from model.explore.packing import PackedProgram, pack
-from model.explore.possible import first_stuck
-from model.explore.search.budget import Budget, OutOfBudget
+from model.explore.search.budget import Budget
 from model.explore.search.checkpoint import machine_to_resume, read
 from model.explore.search.limits import Limits, Progress, workers
 from model.explore.search.saving import Saving
-from model.explore.search.search import Occurrence, Search
+from model.explore.search.search import Search
 from model.explore.search.spill import Spill
 from model.explore.traces.recover import Recovery
-from model.explore.traces.simplest import MAX_BEFORE_GOAL, MAX_STATES
-from model.language import Machine, Property, PropertyKind
+from model.explore.traces.simplest import MAX_STATES
+from model.language import Machine
 from model.language.machine.out_of_date import Note
-from model.language.printing.helpers import premise_text
-from model.language.terms.expressions import Expr
-from model.language.terms.properties import DOES_NOT_APPLY
-from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind, Program, lower
+from model.lowering.lower import BUILT_IN_EVENTS, Event, Program, lower
 from model.results.coverage import Unseen
-from model.results.trace import in_steps
-from model.results.verdict import NOT_REACHED, Coverage, Outcome, PropertyVerdict, Verdict, doubted
-
-_SHORT_RUN = 1_000  # witness traces up to this length are built even after the time limit
+from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict, doubted
 
 
 def explore(
@@ -82,12 +91,13 @@ def unexplored(machine: Machine, why: str) -> Verdict:
     kinds = {claim.name: claim.kind.value for claim in machine.properties}
     kinds |= {event.name: event.kind.value for event in BUILT_IN_EVENTS}
     how = f"{why} before the search began"
+    never_fired = {action.name: 0 for action in machine.actions}
     return Verdict(
-        machine.name,
-        dict(machine.parameters),
-        tuple(PropertyVerdict(name, kind, Outcome.UNKNOWN, how) for name, kind in kinds.items()),
-        Coverage(0, 0, 0, {action.name: 0 for action in machine.actions}, complete=False, budget=why),
-        machine.warnings,
+        spec=machine.name,
+        parameters=dict(machine.parameters),
+        properties=tuple(PropertyVerdict(name, kind, Outcome.UNKNOWN, how) for name, kind in kinds.items()),
+        coverage=Coverage(distinct_states=0, transitions=0, depth=0, actions=never_fired, complete=False, budget=why),
+        warnings=machine.warnings,
         need_not_fire=tuple(action.name for action in machine.actions if not action.must_fire),
         defaults=machine.defaults,
     )
@@ -141,35 +151,53 @@ class Exploration:
         for name, value in (("max_states", max_states), ("max_memory", max_memory), ("time_limit", time_limit)):
             if value is not None and value < 0:
                 raise ValueError(f"{name} must not be negative, got {value}")
-        together = workers(threads)
+        thread_count = workers(threads)
         started = time.perf_counter()
-        machine, notes = (machine, ()) if resume is None else machine_to_resume(resume, machine)
+        notes: tuple[str, ...] = ()
+        if resume is not None:  # a checkpoint of an earlier release needs the machine of that release
+            machine, notes = machine_to_resume(resume, machine)
         self.program: PackedProgram = pack(machine, symmetry=symmetry, lowering=lowering)
         native = compiling(self.program)
         compiled = time.perf_counter()
-        limits = Limits(max_memory, max_states, time_limit, stop_at_first, spent=time_spent, held=memory_held)
+
+        limits = Limits(
+            memory=max_memory,
+            states=max_states,
+            seconds=time_limit,
+            stop_at_first=stop_at_first,
+            spent=time_spent,
+            held=memory_held,
+        )
         disk = None if spill is None else Spill(spill, native.shards)
-        edges = bool(self.program.possible or self.program.live)
+        edges = bool(self.program.possible or self.program.live)  # only these need the graph of steps
         self.search = Search(
-            self.program, native, limits, progress, threads=together, stop=stop, saving=saving, spill=disk, edges=edges
+            self.program,
+            native,
+            limits,
+            progress,
+            threads=thread_count,
+            stop=stop,
+            saving=saving,
+            spill=disk,
+            edges=edges,
         )
         if resume is not None:
             read(resume, self.search)
         self.search.run()
+
         self.budget = Budget(self.search)
         """What the limits leave for analyses of the states."""
         self._recovery = recovering(self.search, 0 if any_traces else MAX_STATES, self.budget)
-        properties = tuple(map(self._property, machine.properties)) + tuple(
-            self._universal(event.name, event.kind.value, event.kind, []) for event in BUILT_IN_EVENTS
-        )
+        self._judge = Judge(self.search, self._recovery, self.budget)
+        verdicts = self._judge.verdicts()
         self.search.take_edges()  # frees them, if no property needed them
-        undecided = any(p.outcome is Outcome.UNKNOWN for p in properties)
+        undecided = any(verdict.outcome is Outcome.UNKNOWN for verdict in verdicts)
         if saving is not None and self.search.complete and self.search.stopped and undecided:
             saving.at_end(self.search, interrupted=True)
-        own = (*machine.warnings, *machine.notes)
-        properties = tuple(doubted(each, own) for each in properties)
+        about_the_spec = (*machine.warnings, *machine.notes)
+        properties = tuple(doubted(verdict, about_the_spec) for verdict in verdicts)
         about_the_run = (*native.problems, *(saving.warnings if saving is not None else ()))
-        warnings = (*notes, *own, *map(Note, about_the_run))
+        warnings = (*notes, *about_the_spec, *map(Note, about_the_run))
         self.verdict = self._verdict(properties, compiled - started, time.perf_counter() - compiled, warnings)
 
     # ---- the states, for tests and analyses
@@ -177,7 +205,8 @@ class Exploration:
     @property
     def states(self) -> NDArray[np.int64]:
         """The raw values of all states, nearest first. Columns follow ``machine.cells()``."""
-        return np.concatenate([self.program.layout.unpack_all(s.states) for s in self.search.shards])[self._order]
+        by_shard = [self.program.layout.unpack_all(shard.states) for shard in self.search.shards]
+        return np.concatenate(by_shard)[self._order]
 
     @property
     def distances(self) -> NDArray[np.int64]:
@@ -187,18 +216,26 @@ class Exploration:
     @property
     def _depths(self) -> NDArray[np.int64]:
         """The distances shard by shard."""
-        columns = zip(self.search.starts.columns, self.search.counts, strict=True)
-        return np.concatenate([np.searchsorted(np.array(c), np.arange(n), side="right") - 1 for c, n in columns])
+        depths = []
+        # A shard numbers its states in the order found, and ``starts`` has the first number at each depth.
+        for starts, count in zip(self.search.starts.columns, self.search.counts, strict=True):
+            depths.append(np.searchsorted(np.array(starts), np.arange(count), side="right") - 1)
+        return np.concatenate(depths)
 
     @property
     def _order(self) -> NDArray[np.int64]:
         """States by distance, then by number, then by shard."""
-        numbers = np.concatenate([np.arange(n) for n in self.search.counts])
+        numbers = np.concatenate([np.arange(count) for count in self.search.counts])
         return np.lexsort((numbers, self._depths))
 
     def has_occurred(self, event: Event) -> bool:
         """Whether ``event`` occurred in an explored state or step."""
-        return self._first(event) is not None
+        return self._judge.first(event) is not None
+
+    @property
+    def liveness(self) -> Liveness:
+        """The analysis of the liveness properties."""
+        return self._judge.liveness
 
     @functools.cached_property
     def unseen(self) -> Unseen:
@@ -219,8 +256,10 @@ class Exploration:
         if found.stuck is not None:
             suffix = f"; in {found.stuck.states:,} of them every step changes nothing"
             properties = tuple(
-                replace(p, how=p.how + suffix) if p.kind == "deadlock" and p.outcome is Outcome.HOLDS else p
-                for p in properties
+                replace(result, how=result.how + suffix)
+                if result.kind == "deadlock" and result.outcome is Outcome.HOLDS
+                else result
+                for result in properties
             )
         return replace(
             verdict,
@@ -230,8 +269,6 @@ class Exploration:
             unseen=found,
         )
 
-    # ---- verdicts
-
     def _verdict(
         self,
         properties: tuple[PropertyVerdict, ...],
@@ -239,12 +276,14 @@ class Exploration:
         seconds: float,
         warnings: tuple[str, ...],
     ) -> Verdict:
-        search, machine, canonical = self.search, self.program.machine, self.program.canonical
+        search = self.search
+        machine = self.program.machine
+        canonical = self.program.canonical
         coverage = Coverage(
             distinct_states=search.count,
             transitions=search.transitions,
             depth=search.depth,
-            actions={a.name: n for a, n in zip(machine.actions, search.fired, strict=True)},
+            actions={action.name: count for action, count in zip(machine.actions, search.fired, strict=True)},
             complete=search.complete,
             budget=search.budget,
             seconds=seconds,
@@ -252,119 +291,14 @@ class Exploration:
             bytes_per_state=search.memory / max(1, search.count),
             symmetry=None if canonical is None else canonical.symmetry.describe(machine),
         )
-        excused = tuple(each.name for each in machine.actions if not each.must_fire)
+        excused = tuple(action.name for action in machine.actions if not action.must_fire)
         return Verdict(
-            machine.name,
-            dict(machine.parameters),
-            properties,
-            coverage,
-            warnings,
+            spec=machine.name,
+            parameters=dict(machine.parameters),
+            properties=properties,
+            coverage=coverage,
+            warnings=warnings,
             need_not_fire=excused,
             defaults=machine.defaults,
             changes=machine.changes_in_force,
         )
-
-    def _property(self, p: Property) -> PropertyVerdict:
-        if p.kind is PropertyKind.SOMETIMES:
-            return self._sometimes(p)
-        if p.kind is PropertyKind.POSSIBLE:
-            return self._possible(p)
-        if p.kind.is_liveness:
-            if self.program.canonical is not None:
-                how = "liveness cannot be checked with symmetry reduction: run without --symmetry"
-                return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
-            undecided = self._undecided(p.name, p.kind.value)
-            return self.liveness.verdict(p) if undecided is None else undecided
-        kind = EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS
-        return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), p.must_apply)
-
-    def _universal(
-        self, name: str, kind: str, event: EventKind, premises: list[tuple[int, Expr]], must_apply: bool = True
-    ) -> PropertyVerdict:
-        """The verdict of a property of all states or all steps."""
-        found = self._first(Event(event, name))
-        if found is not None:
-            return self._violated(kind, found, Event(event, name))
-        undecided = self._undecided(name, kind)
-        if undecided is not None:
-            return undecided
-        for number, premise in premises:
-            if self._first(Event(EventKind.PREMISE, name, number)) is None:
-                if not must_apply:
-                    return PropertyVerdict(name, kind, Outcome.HOLDS, DOES_NOT_APPLY)
-                how = f"premise never true: {premise_text(self.program.machine, premise)}"
-                return PropertyVerdict(name, kind, Outcome.VACUOUS, how)
-        steps = event in (EventKind.STEP, EventKind.RANGE, EventKind.WRITE)
-        return PropertyVerdict(name, kind, Outcome.HOLDS, self._all_transitions() if steps else self._all_states())
-
-    @functools.cached_property
-    def liveness(self) -> Liveness:
-        """The analysis of the liveness properties."""
-        return Liveness(self.search, self._recovery, self._all_states(), self.budget)
-
-    def _sometimes(self, p: Property) -> PropertyVerdict:
-        found = self._first(Event(EventKind.SOMETIMES, p.name))
-        if found is not None:
-            depth = self.search.depth_of(found.state)
-            how = f"reached after {in_steps(depth)}"
-            out = self._recovery.time_out
-            if out is not None and depth > _SHORT_RUN:
-                reason = f"the trace was not built: {out}"
-                return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, None, reason)
-            trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MAX_BEFORE_GOAL)
-            return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, trace, note)
-        how = NOT_REACHED + self._all_states()
-        undecided = self._undecided(p.name, p.kind.value)
-        return PropertyVerdict(p.name, p.kind.value, Outcome.VACUOUS, how) if undecided is None else undecided
-
-    def _possible(self, p: Property) -> PropertyVerdict:
-        kind = p.kind.value
-        undecided = self._undecided(p.name, kind)
-        if undecided is not None:
-            return undecided
-        try:
-            stuck = first_stuck(self.search, self.liveness.graphs, dict(self.program.possible)[p.name], self.budget)
-        except OutOfBudget as out:
-            how = f"{out} while checking reachability in {self._all_states()}"
-            return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, how)
-        if stuck is None:
-            return PropertyVerdict(p.name, kind, Outcome.HOLDS, f"from {self._all_states()}")
-        trace, _, note = self._recovery.simple_trace(Occurrence(stuck, None))
-        how = f"unreachable after {in_steps(len(trace))}"
-        return PropertyVerdict(p.name, kind, Outcome.VIOLATED, how, trace, note)
-
-    def _violated(self, kind: str, found: Occurrence, event: Event) -> PropertyVerdict:
-        trace, fault, note = self._recovery.simple_trace(found, event)
-        where = "" if fault is None else f", at {fault.at}: {fault.message}"
-        how = f"violated after {in_steps(len(trace))}{where}"
-        return PropertyVerdict(event.name, kind, Outcome.VIOLATED, how, trace, note)
-
-    def _undecided(self, name: str, kind: str) -> PropertyVerdict | None:
-        """An UNKNOWN verdict if the search is incomplete, else None."""
-        search = self.search
-        if not search.complete:
-            how = f"{search.budget}; {search.count:,} states found, complete to depth {search.complete_depth}"
-            if search.complete_depth < 0:
-                how = f"{search.budget} before all initial states were found"
-            return PropertyVerdict(name, kind, Outcome.UNKNOWN, how)
-        return None
-
-    def _first(self, event: Event) -> Occurrence | None:
-        return self.search.first.get(self.program.events.index(event))
-
-    def _all_states(self) -> str:
-        count = self.search.count
-        words = "the only state" if count == 1 else f"all {count:,} states"
-        return words + self._up_to() + self._fault_note()
-
-    def _up_to(self) -> str:
-        return "" if self.program.canonical is None else " up to symmetry"
-
-    def _all_transitions(self) -> str:
-        count = self.search.transitions
-        return (f"all {count:,} steps" if count != 1 else "the only step") + self._up_to()
-
-    def _fault_note(self) -> str:
-        """A qualifier for "all states" if there is a faulty step, which has no successor."""
-        faulty = (Event(EventKind.RANGE, "values_in_range"), Event(EventKind.WRITE, "one_write_per_cell"))
-        return " reached without a faulty step" if any(self._first(f) is not None for f in faulty) else ""

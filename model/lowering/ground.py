@@ -1,8 +1,16 @@
-"""Ground expressions, which have no symbols or quantifiers.
+"""Builds ground expressions, which have no symbols or quantifiers, and simplifies them on the way.
 
-Nodes are hash-consed, so shared subexpressions are computed once per state. Every integer node has an interval, which
-is used for constant folding and to reject possible 64-bit overflow. All operators are total, so nodes may be evaluated
-eagerly.
+Unrolling a spec repeats the same sums and comparisons many times. A `Graph` makes each distinct expression once
+(hash-consing), so equal nodes are one object, and a search computes each once per state. Every integer node also has an
+interval, which often decides a comparison at once, and shows where 64 bits might overflow::
+
+    held = graph.cell(0, range(3), boolean=False)        # from 0 to 2
+    more = graph.add(held, graph.const(1))               # from 1 to 3
+    graph.less(more, graph.const(4))                     # is graph.true
+
+So that equal expressions meet, each operator has a normal form: a constant stands on the right, and the operands of
+``==``, ``and`` and ``or`` stand in the order in which they were made. All operators are total, so nodes may be
+evaluated eagerly.
 """
 
 from __future__ import annotations
@@ -26,10 +34,11 @@ class Graph:
         self.at: Location | None = None
         self.nodes: list[Node] = []
         self._known: dict[tuple[str, tuple[Node, ...], int, bool], Node] = {}
+        """Each node, by its operator, operands, value and type."""
         self._negations: dict[Node, Node] = {}
-        """Each conjunction asks for those of all its parts."""
-        self.true: Final = self._node("const", (), 1, True, 1, 1)
-        self.false: Final = self._node("const", (), 0, True, 0, 0)
+        """The results of `no`. They are kept because each conjunction asks for those of all its parts."""
+        self.true: Final = self._node("const", (), value=1, boolean=True, low=1, high=1)
+        self.false: Final = self._node("const", (), value=0, boolean=True, low=0, high=0)
 
     def copy(self) -> Graph:
         """Return a graph that has the same nodes, and grows separately."""
@@ -40,6 +49,7 @@ class Graph:
         return other
 
     def _node(self, op: str, args: tuple[Node, ...], value: int, boolean: bool, low: int, high: int) -> Node:
+        """Return the one node of this form, whose value lies from ``low`` to ``high``. `Node` explains ``value``."""
         key = (op, args, value, boolean)
         found = self._known.get(key)
         if found is None:
@@ -50,10 +60,16 @@ class Graph:
             self._known[key] = found
         return found
 
+    def _integer_node(self, op: str, args: tuple[Node, ...], low: int, high: int) -> Node:
+        return self._node(op, args, value=0, boolean=False, low=low, high=high)
+
+    def _boolean_node(self, op: str, args: tuple[Node, ...]) -> Node:
+        return self._node(op, args, value=0, boolean=True, low=0, high=1)
+
     # ---- leaves
 
     def const(self, value: int) -> Node:
-        return self._node("const", (), value, False, value, value)
+        return self._node("const", (), value=value, boolean=False, low=value, high=value)
 
     def truth(self, value: bool) -> Node:
         return self.true if value else self.false
@@ -63,7 +79,7 @@ class Graph:
         low, high = values.start, values.stop - 1
         if low == high:
             return self.truth(bool(low)) if boolean else self.const(low)
-        return self._node("next" if after else "cell", (), number, boolean, low, high)
+        return self._node("next" if after else "cell", (), value=number, boolean=boolean, low=low, high=high)
 
     # ---- integers
 
@@ -77,52 +93,58 @@ class Graph:
                 return a
             if a.op == "+" and a.args[1].op == "const":
                 return self.add(a.args[0], self.const(a.args[1].value + b.value))
-        return self._node("+", (a, b), 0, False, a.low + b.low, a.high + b.high)
+        return self._integer_node("+", (a, b), a.low + b.low, a.high + b.high)
 
     def sub(self, a: Node, b: Node) -> Node:
         if b.op == "const":
             return self.add(a, self.const(-b.value))
         if a is b:
             return self.const(0)
-        return self._node("-", (a, b), 0, False, a.low - b.high, a.high - b.low)
+        return self._integer_node("-", (a, b), a.low - b.high, a.high - b.low)
 
     def mul(self, a: Node, b: Node) -> Node:
         if a.op == "const":
             a, b = b, a
         if b.op == "const":
-            if a.op == "const" or b.value == 0:
-                return self.const(a.value * b.value if a.op == "const" else 0)
+            if a.op == "const":
+                return self.const(a.value * b.value)
+            if b.value == 0:
+                return self.const(0)
             if b.value == 1:
                 return a
         corners = [x * y for x in (a.low, a.high) for y in (b.low, b.high)]
-        return self._node("*", (a, b), 0, False, min(corners), max(corners))
+        return self._integer_node("*", (a, b), min(corners), max(corners))
 
     def div(self, a: Node, by: int) -> Node:
         """``a // by``, rounded down; ``by`` is positive."""
         if by == 1:
             return a
         low, high = a.low // by, a.high // by
-        return self.const(low) if low == high else self._node("//", (a,), by, False, low, high)
+        return self.const(low) if low == high else self._node("//", (a,), value=by, boolean=False, low=low, high=high)
 
     def mod(self, a: Node, by: int) -> Node:
         """``a - (a // by) * by``, never negative; ``by`` is positive."""
         if a.low // by == a.high // by:
             return self.add(a, self.const(-(a.low // by) * by))
-        return self._node("%", (a,), by, False, 0, by - 1)
+        return self._node("%", (a,), value=by, boolean=False, low=0, high=by - 1)
 
     def least(self, a: Node, b: Node) -> Node:
         if a is b or a.high <= b.low:
             return a
-        return b if b.high <= a.low else self._node("min", (a, b), 0, False, min(a.low, b.low), min(a.high, b.high))
+        if b.high <= a.low:
+            return b
+        return self._integer_node("min", (a, b), min(a.low, b.low), min(a.high, b.high))
 
     def greatest(self, a: Node, b: Node) -> Node:
         if a is b or a.low >= b.high:
             return a
-        return b if b.low >= a.high else self._node("max", (a, b), 0, False, max(a.low, b.low), max(a.high, b.high))
+        if b.low >= a.high:
+            return b
+        return self._integer_node("max", (a, b), max(a.low, b.low), max(a.high, b.high))
 
     def integer(self, a: Node) -> Node:
         """A boolean as 0 or 1."""
-        return self.const(a.value) if a.op == "const" else self._node("int", (a,), 0, False, 0, 1)
+        return self.const(a.value) if a.op == "const" else self._integer_node("int", (a,), 0, 1)
 
     def ite(self, condition: Node, then: Node, otherwise: Node) -> Node:
         """``then`` where ``condition`` holds, else ``otherwise``."""
@@ -138,7 +160,7 @@ class Graph:
             if otherwise.op == "const":
                 return self.either([self.no(condition), then]) if otherwise.value else self.both([condition, then])
         low, high = min(then.low, otherwise.low), max(then.high, otherwise.high)
-        return self._node("ite", (condition, then, otherwise), 0, then.boolean, low, high)
+        return self._node("ite", (condition, then, otherwise), value=0, boolean=then.boolean, low=low, high=high)
 
     # ---- comparisons
 
@@ -157,16 +179,17 @@ class Graph:
                 return self.truth(a.value == b.value)
             if a.op == "+" and a.args[1].op == "const":
                 return self.equal(a.args[0], self.const(b.value - a.args[1].value))
-            if a.op == "ite" and any(x.op == "const" for x in a.args[1:]):
+            if a.op == "ite" and any(branch.op == "const" for branch in a.args[1:]):
                 condition, then, otherwise = a.args
                 return self.ite(condition, self.equal(then, b), self.equal(otherwise, b))
             if a.op == "int":
                 return a.args[0] if b.value else self.no(a.args[0])
         elif a.number > b.number:
             a, b = b, a
-        return self._node("==", (a, b), 0, True, 0, 1)
+        return self._boolean_node("==", (a, b))
 
     def _same(self, a: Node, b: Node) -> Node:
+        """``a == b``, of two booleans."""
         if a.op == "const":
             a, b = b, a
         if b.op == "const":
@@ -175,7 +198,7 @@ class Graph:
             return self.false
         if a.number > b.number:
             a, b = b, a
-        return self._node("same", (a, b), 0, True, 0, 1)
+        return self._boolean_node("same", (a, b))
 
     def less(self, a: Node, b: Node) -> Node:
         if a is b or a.low >= b.high:
@@ -191,7 +214,7 @@ class Graph:
             return self.equal(a, self.const(a.low))
         if a.op == "const" and a.value == b.high - 1:
             return self.equal(b, self.const(b.high))
-        return self._node("<", (a, b), 0, True, 0, 1)
+        return self._boolean_node("<", (a, b))
 
     # ---- booleans
 
@@ -205,7 +228,7 @@ class Graph:
         elif a.op == "not":
             negation = a.args[0]
         else:
-            negation = self._node("not", (a,), 0, True, 0, 1)
+            negation = self._boolean_node("not", (a,))
         self._negations[a] = negation
         return negation
 
@@ -218,22 +241,24 @@ class Graph:
         return self._chain("or", parts, self.false, self.true)
 
     def _chain(self, op: str, parts: Iterable[Node], neutral: Node, absorbing: Node) -> Node:
+        """Join ``parts`` by "and" or "or". A ``neutral`` part is dropped, and an ``absorbing`` one is the result."""
         kept: dict[int, Node] = {}
-        fixed: dict[int, int] = {}
+        fixed: dict[int, int] = {}  # the constant that a conjunct gives a node, by the node's number
         for part in parts:
             if part is absorbing or self.no(part).number in kept:
                 return absorbing
             if part is neutral:
                 continue
-            if op == "and" and (known := equality(part)) is not None:
+            known = equality(part) if op == "and" else None
+            if known is not None:
                 subject, value = known
-                if fixed.setdefault(subject.number, value) != value:
+                if fixed.setdefault(subject.number, value) != value:  # as in x == 1 and x == 2
                     return absorbing
             kept[part.number] = part
         if not kept:
             return neutral
         args = tuple([kept[number] for number in sorted(kept)])
-        return args[0] if len(args) == 1 else self._node(op, args, 0, True, 0, 1)
+        return args[0] if len(args) == 1 else self._boolean_node(op, args)
 
     def rebuild(self, node: Node, args: Sequence[Node]) -> Node:
         """``node`` with other operands, folded again."""
@@ -292,10 +317,10 @@ def fixed_cells(conjuncts: Iterable[Node]) -> dict[int, int]:
 def parts(roots: Iterable[Node]) -> list[Node]:
     """``roots`` and all their subexpressions, operands first."""
     seen: dict[int, Node] = {}
-    open_ = list(roots)
-    while open_:
-        node = open_.pop()
+    pending = list(roots)
+    while pending:
+        node = pending.pop()
         if node.number not in seen:
             seen[node.number] = node
-            open_ += node.args
-    return [seen[n] for n in sorted(seen)]
+            pending += node.args
+    return [seen[number] for number in sorted(seen)]

@@ -1,4 +1,18 @@
-"""Grounds a spec's expressions: unrolls quantifiers, and replaces symbols by their values."""
+"""Grounds a spec's expressions: unrolls quantifiers, and replaces symbols by their values.
+
+With two jobs whose ``held`` are the cells 0 and 1, and with ``j`` bound to job2::
+
+    sum_(held[k] for k in Job) < size[j]      becomes      cell0 + cell1 < 3      if the constant size[job2] is 3
+
+Nested helpers would repeat that work thousands of times, so results are cached. The key is an expression's *shape*,
+which two calls of one helper share (see `shapes`), with the values of its free symbols.
+
+An ``in_order`` loop reads what its earlier *passes* have written. Each pass has a grounder of its own, from `reading`.
+They all share the cache, so a key also has a *version*: a number for the values written so far to the variables that
+the expression reads.
+
+An *environment* maps the uid of each symbol to its value as an integer. A *chain* is a run of ``&`` or of ``|``.
+"""
 
 from __future__ import annotations
 
@@ -32,22 +46,28 @@ class Grounder:
         self.cells = machine.cells()
         self.numbers = CellNumbers(machine)
         self.index = self.numbers.of_state
-        self._values = {v.name: machine.values(v.domain) for v in machine.variables}
+        """The number of each cell of the state, by the name of its variable and its position."""
+        self._values = {variable.name: machine.values(variable.domain) for variable in machine.variables}
         self.has_ranges = has_ranges
         if not has_ranges:
-            self._values |= {v.name: _ALL_INTEGERS for v in machine.variables if isinstance(v.domain, range)}
+            self._values |= {
+                variable.name: _ALL_INTEGERS for variable in machine.variables if isinstance(variable.domain, range)
+            }
         self._shapes = Shapes()
         self._done: dict[tuple[int, ...], Node] = {}
         """The grounders of all passes share this: a result stands until a variable that it reads is written."""
         self._versions: dict[frozenset[tuple[int, Node]], int] = {frozenset(): 0}
+        """The version of each set of writes, which are pairs of a cell and its new value."""
         self._version_of: dict[int, int] = {}
         """The results of `_version` for the writes of this grounder."""
         self._chains: dict[tuple[object, ...], list[Node]] = {}
+        """The ground operands of each definition that continues a chain."""
         self._written: Mapping[int, Node] = {}
+        """The new value of each cell that the step has written so far."""
         self._writes_by_bit: dict[int, list[tuple[int, Node]]] | None = None
         """The same for each variable, once `_version` has needed them."""
         self._operands: dict[tuple[int, str], tuple[Expr, list[Expr]]] = {}
-        """Of each chain, by its identity. Holding the chain keeps that unique."""
+        """Each chain with its operands, by its ID and operator. Holding the chain keeps its ID unique."""
         self.every_clash_enables = False
         """Whether a guard after writes is true if any of them clash, as stored certificates may state it."""
 
@@ -66,7 +86,9 @@ class Grounder:
     def reading(self, written: Mapping[int, Node]) -> Grounder:
         """A grounder for the middle of a step, where these cells have new values."""
         other = copy.copy(self)
-        other._written, other._version_of, other._chains = {**self._written, **written}, {}, {}
+        other._written = {**self._written, **written}
+        other._version_of = {}
+        other._chains = {}
         other._writes_by_bit = None
         return other
 
@@ -75,7 +97,8 @@ class Grounder:
         shape, free, reads = self._shapes.of(expr)
         version = self._version_of.get(reads)
         if version is None:
-            version = self._version_of[reads] = self._version(reads)
+            version = self._version(reads)
+            self._version_of[reads] = version
         key = (shape, after, version, *map(env.__getitem__, free))
         found = self._done.get(key)
         if found is None:
@@ -88,7 +111,8 @@ class Grounder:
         if self._writes_by_bit is None:
             self._writes_by_bit = {}
             for cell, new in self._written.items():
-                self._writes_by_bit.setdefault(self._shapes.bit(self.numbers.variables[cell]), []).append((cell, new))
+                bit = self._shapes.bit(self.numbers.variables[cell])
+                self._writes_by_bit.setdefault(bit, []).append((cell, new))
         relevant = [writes for bit, writes in self._writes_by_bit.items() if bit & reads]
         return self._versions.setdefault(frozenset().union(*relevant), len(self._versions))
 
@@ -96,8 +120,8 @@ class Grounder:
         self, symbols: tuple[Symbol, ...], env: Environment, ranges: Sequence[Sequence[int]] = ()
     ) -> Iterator[Environment]:
         """``env`` extended by every combination of values of ``symbols``, or of their ``ranges`` if given."""
-        for values in itertools.product(*(ranges or (self.machine.values(s.domain) for s in symbols))):
-            yield {**env, **{s.uid: v for s, v in zip(symbols, values, strict=True)}}
+        for values in itertools.product(*(ranges or (self.machine.values(symbol.domain) for symbol in symbols))):
+            yield {**env, **{symbol.uid: value for symbol, value in zip(symbols, values, strict=True)}}
 
     def read(self, cell: int, after: bool = False) -> Node:
         """The value of cell number ``cell``."""
@@ -110,12 +134,13 @@ class Grounder:
 
     def position(self, indices: tuple[Expr, ...], env: Environment) -> tuple[int, ...]:
         """Concrete element positions: a variable is indexed by symbols only."""
-        return tuple(env[i.uid] if isinstance(i, Symbol) else self._position(i) for i in indices)
+        return tuple(env[index.uid] if isinstance(index, Symbol) else self._position(index) for index in indices)
 
     def _position(self, index: Expr) -> int:
         raise SpecError(f"an index is an element, found {index!r}", index.at)
 
     def _build(self, expr: Expr, env: Environment, after: bool) -> Node:
+        """Ground ``expr`` without the cache. Setting ``graph.at`` gives an overflow its line in the spec."""
         graph = self.graph
         match expr:
             case Const(raw=raw):
@@ -128,15 +153,15 @@ class Grounder:
                 return graph.const(table.values[self.position(indices, env)])
             case After(body=body):
                 return self.ground(body, env, True)
-            case Ite(condition=c, then=t, otherwise=e):
-                parts = [self.ground(x, env, after) for x in (c, t, e)]
+            case Ite(condition=condition, then=then, otherwise=otherwise):
+                parts = [self.ground(operand, env, after) for operand in (condition, then, otherwise)]
                 graph.at = expr.at
                 return graph.ite(*parts)
             case Op(op="&" | "|" as op):
                 parts = self._chain(expr, op, env, after)
                 return graph.both(parts) if op == "&" else graph.either(parts)
             case Op(op=op, args=args):
-                parts = [self.ground(x, env, after) for x in args]
+                parts = [self.ground(operand, env, after) for operand in args]
                 graph.at = expr.at
                 return applied(graph, op, parts)
             case Quantified(kind=kind, symbols=symbols, body=body):
@@ -156,21 +181,26 @@ class Grounder:
         if chain not in self._operands:
             self._operands[chain] = expr, operands(expr, op)
         parts = []
-        for each in self._operands[chain][1]:
-            if isinstance(each, Let) and each.definition.is_encoding:
-                inner = each.environment(env)
-                key = (each.definition, op, after, *inner.values())
+        for operand in self._operands[chain][1]:
+            if isinstance(operand, Let) and operand.definition.is_encoding:
+                inner = operand.environment(env)
+                key = (operand.definition, op, after, *inner.values())
                 if key not in self._chains:
-                    self._chains[key] = self._chain(each.definition.body, op, inner, after)
+                    self._chains[key] = self._chain(operand.definition.body, op, inner, after)
                 parts += self._chains[key]
             else:
-                parts.append(self.ground(each, env, after))
+                parts.append(self.ground(operand, env, after))
         return parts
 
     def _let(self, use: Let, env: Environment, after: bool) -> Node:
+        """Ground the use of a definition. One with writes is a guard that is read after them.
+
+        That guard is also true if the writes that decide it clash, so that the step is taken and its fault is reported.
+        """
         definition = use.definition
         if not definition.updates:
             return self.ground(definition.body, env, after)
+        # Under after(), the writes apply to the next state.
         start = self.reading({cell: self.read(cell, True) for cell in range(len(self.cells))}) if after else self
         effect = Effect(start, definition, env)
         deciding = {(update.stage, id(update.variable)) for update in definition.deciding}
@@ -179,6 +209,7 @@ class Grounder:
         return self.graph.either([*clashes, effect.afterwards().ground(definition.body, env)])
 
     def _fold(self, kind: str, parts: list[Node]) -> Node:
+        """Combine the cases of a quantifier."""
         graph = self.graph
         match kind:
             case "all":
@@ -188,7 +219,7 @@ class Grounder:
             case "sum":
                 return graph.fold(graph.add, parts)
             case "count":
-                return graph.fold(graph.add, [graph.integer(p) for p in parts])
+                return graph.fold(graph.add, [graph.integer(part) for part in parts])
             case "min":
                 return graph.fold(graph.least, parts)
             case "max":
@@ -196,33 +227,33 @@ class Grounder:
         raise ValueError(f"unknown quantifier {kind!r}")
 
 
-def applied(graph: Graph, op: str, x: list[Node]) -> Node:
-    """Apply an operator of the language to the operands ``x``."""
+def applied(graph: Graph, op: str, args: list[Node]) -> Node:
+    """Apply an operator of the language to the operands ``args``."""
     match op:
         case "+":
-            return graph.add(*x)
+            return graph.add(*args)
         case "-":
-            return graph.sub(*x)
+            return graph.sub(*args)
         case "*":
-            return graph.mul(*x)
+            return graph.mul(*args)
         case "//":
-            return graph.div(x[0], x[1].value)
+            return graph.div(args[0], args[1].value)
         case "%":
-            return graph.mod(x[0], x[1].value)
+            return graph.mod(args[0], args[1].value)
         case "==":
-            return graph.equal(*x)
+            return graph.equal(*args)
         case "!=":
-            return graph.no(graph.equal(*x))
+            return graph.no(graph.equal(*args))
         case "<":
-            return graph.less(*x)
+            return graph.less(*args)
         case "<=":
-            return graph.no(graph.less(x[1], x[0]))
+            return graph.no(graph.less(args[1], args[0]))
         case ">":
-            return graph.less(x[1], x[0])
+            return graph.less(args[1], args[0])
         case ">=":
-            return graph.no(graph.less(*x))
+            return graph.no(graph.less(*args))
         case "=>":
-            return graph.either([graph.no(x[0]), x[1]])
+            return graph.either([graph.no(args[0]), args[1]])
         case "~":
-            return graph.no(x[0])
+            return graph.no(args[0])
     raise ValueError(f"unknown operator {op!r}")

@@ -1,6 +1,8 @@
-"""Decides whether a ground condition is true for all values of the cells, reachable or not.
+"""Decides whether a ground condition is *valid*: true for all values of the cells, reachable or not.
 
-Random values refute most conditions at once, so z3 is loaded only for the others.
+A valid property, such as ``x <= 3 or x > 2``, holds whatever the actions do, so its HOLDS would mean nothing. Every
+`check` of a user's spec asks this, and loading z3 is slow. But most properties are false for many values. So the
+condition is first evaluated on random samples, all at once with numpy, and z3 gets only those that no sample refutes.
 """
 
 from __future__ import annotations
@@ -16,8 +18,12 @@ from model.lowering.ground import GREATEST, LEAST, parts
 from model.results.node import Node
 
 _SAMPLES: Final = 256
-_MAX_VALUES: Final = 1 << 23  # for all nodes together
-_WORK: Final = 20_000_000  # in z3's resource units, which do not depend on the clock
+"""With numpy these cost hardly more than one. A missed counterexample costs only a call of z3."""
+_MAX_VALUES: Final = 1 << 23
+"""The values of all nodes together, which take 64 MB. A large condition gets fewer samples, down to the next limit."""
+_MIN_SAMPLES: Final = 8
+_WORK: Final = 20_000_000
+"""The limit for z3, in its resource units. Unlike seconds, they give the same answer on every computer."""
 
 _SHARED: Final[Mapping[str, Callable[..., Any]]] = {
     "+": operator.add,
@@ -28,6 +34,7 @@ _SHARED: Final[Mapping[str, Callable[..., Any]]] = {
     "<": operator.lt,
     "%": operator.mod,
 }
+"""The operators that are written alike for numpy and for z3."""
 
 
 class Undecided(Exception):
@@ -47,30 +54,38 @@ def counterexample(condition: Node) -> dict[Node, int] | None:
     if condition.op == "const":
         return None if condition.value else {}
     nodes = parts([condition])
-    can_sample = all(each.low >= LEAST and each.high <= GREATEST for each in nodes)
-    return (_sampled_counterexample(nodes) if can_sample else None) or _solved_counterexample(nodes)
+    can_sample = all(node.low >= LEAST and node.high <= GREATEST for node in nodes)
+    sampled = _sampled_counterexample(nodes) if can_sample else None
+    return sampled or _solved_counterexample(nodes)
 
 
 def _evaluate(nodes: list[Node], leaf: Callable[[Node], Any], operators: Mapping[str, Callable[..., Any]]) -> Any:
     """Return the value of the last of ``nodes``, in which operands come first."""
     values: dict[int, Any] = {}
     for node in nodes:
-        operands = [values[each.number] for each in node.args]
+        if not node.args:
+            values[node.number] = leaf(node)
+            continue
+        operands = [values[operand.number] for operand in node.args]
         if node.op in ("//", "%"):
             operands.append(node.value)
-        values[node.number] = (_SHARED.get(node.op) or operators[node.op])(*operands) if node.args else leaf(node)
+        operation = _SHARED.get(node.op) or operators[node.op]
+        values[node.number] = operation(*operands)
     return values[nodes[-1].number]
 
 
 def _sampled_counterexample(nodes: list[Node]) -> dict[Node, int] | None:
-    random, count = np.random.default_rng(0), min(_SAMPLES, max(8, _MAX_VALUES // len(nodes)))
+    random = np.random.default_rng(0)
+    count = min(_SAMPLES, max(_MIN_SAMPLES, _MAX_VALUES // len(nodes)))
     # Each sample leans towards the low or the high ends, because sums of uniform values stay near their mean.
     lean = np.linspace(-1, 1, count)
     samples = {}
 
     def leaf(node: Node) -> Any:
         values = random.integers(node.low, node.high, count, endpoint=True)
-        values = np.where(random.random(count) < abs(lean), np.where(lean < 0, node.low, node.high), values)
+        is_at_end = random.random(count) < abs(lean)
+        ends = np.where(lean < 0, node.low, node.high)
+        values = np.where(is_at_end, ends, values)
         samples[node] = values
         return values != 0 if node.boolean else values
 
@@ -106,7 +121,8 @@ def _solved_counterexample(nodes: list[Node]) -> dict[Node, int] | None:
             unknown = z3.Bool(repr(node), context)
             numbers[node] = z3.If(unknown, 1, 0)
             return unknown
-        unknown = numbers[node] = z3.Int(repr(node), context)
+        unknown = z3.Int(repr(node), context)
+        numbers[node] = unknown
         solver.add(node.low <= unknown, unknown <= node.high)
         return unknown
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from model.results.proof import AnySize, FixedSizes, OpenValue
+from model.results.proof_extent import AnySize, FixedSizes, OpenValue
 from model.results.wording import format_values, listed
 
 

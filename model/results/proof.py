@@ -1,4 +1,18 @@
-"""The result of `prove`."""
+"""The result of `prove`: a `Proof`, which has a `Claimed` for each property.
+
+A property is proved by induction: it holds at the start, and no step from a state where it holds breaks it. That often
+fails for a true property, because the step may begin in a state that no run reaches. So a result is one of these:
+
+    HOLDS      with the `Lemma`s that rule such states out, such as "for all j in Job: held[j] <= size"
+    VIOLATED   with a real run, and the `Search` that found it at other parameters
+    UNKNOWN    with the state and the step at which the induction is `Blocked`
+
+k-induction assumes the property for the last ``k`` states. A proof is about one machine, or *for any size*, and then
+`proof_extent` says which parameters it covers. A true property may still say nothing, so a `Proof` also lists the
+actions and premises that were never seen. An *excuse* is the spec's statement that it expects this.
+
+These are plain records. The provers in `model.prove` fill them, and ``to_json`` gives the output of ``--json``.
+"""
 
 from __future__ import annotations
 
@@ -12,15 +26,13 @@ from typing import TYPE_CHECKING, Any, Protocol
 from model.language.terms.properties import NO_FAULT
 from model.results.doubts import earned
 from model.results.json_types import (
-    AnySizeJson,
     CertificateStatusJson,
     ClaimJson,
-    FixedSizesJson,
-    OpenValueJson,
     ProofJson,
     SearchJson,
 )
 from model.results.node import Node
+from model.results.proof_extent import AnySize
 from model.results.trace import NamedState
 from model.results.verdict import (
     MainProperty,
@@ -43,6 +55,10 @@ if TYPE_CHECKING:
 def assumptions(proved: Collection[str]) -> tuple[str, ...]:
     """The built-in properties about faulty steps that are not among ``proved``."""
     return tuple(name for name in NO_FAULT if name not in proved)
+
+
+def _parameters_json(parameters: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: list(value) if isinstance(value, tuple) else value for name, value in parameters.items()}
 
 
 class Notice(str):
@@ -146,7 +162,7 @@ class Search:
 
     def to_json(self) -> SearchJson:
         return {
-            "parameters": {name: list(v) if isinstance(v, tuple) else v for name, v in self.parameters.items()},
+            "parameters": _parameters_json(self.parameters),
             "states": self.states,
             "complete": self.is_complete,
             "walks": self.walks,
@@ -201,18 +217,19 @@ class Claimed:
         return sum(lemma.atoms for lemma in self.lemmas) + self.helping
 
     def to_json(self) -> ClaimJson:
-        v, blocked = self.verdict, self.blocked
+        verdict = self.verdict
+        blocked = self.blocked
         return {
-            "name": v.name,
-            "kind": v.kind,
-            "verdict": v.outcome.value,
-            "how": v.how,
+            "name": verdict.name,
+            "kind": verdict.kind,
+            "verdict": verdict.outcome.value,
+            "how": verdict.how,
             "method": None if self.method is None else self.method.value,
             "k": self.k,
             "lemmas": [lemma.text for lemma in self.lemmas],
             "atoms": self.atoms,
             "helped_by": list(self.helped_by),
-            "trace_length": None if v.trace is None else len(v.trace),
+            "trace_length": None if verdict.trace is None else len(verdict.trace),
             "blocked_by": None
             if blocked is None
             else {
@@ -221,7 +238,7 @@ class Claimed:
                 "state": dict(blocked.state),
                 "conditions": list(blocked.conditions),
                 "real": blocked.is_real,
-                "parameters": {name: list(v) if isinstance(v, tuple) else v for name, v in blocked.parameters.items()},
+                "parameters": _parameters_json(blocked.parameters),
             },
             "found_by": None if self.found_by is None else self.found_by.to_json(),
             "command": self.command,
@@ -231,94 +248,6 @@ class Claimed:
             "deductions": list(self.deductions),
             "advice": self.advice,
             "seconds": round(self.seconds, 3),
-        }
-
-
-@dataclass(frozen=True, slots=True)
-class OpenValue:
-    """A proof covers every value of the parameter ``name`` from ``least`` to ``most`` that the spec accepts.
-
-    If ``each`` names a sort, then each of its elements has a value of its own. ``is_shared`` says that
-    several elements have the same one, and ``why_shared`` why they do although the spec accepts a tuple.
-    ``is_unused`` says that no effect of the parameter on the spec was seen. ``shared_by`` is the sort whose elements
-    have the same one.
-    """
-
-    name: str
-    least: int
-    most: int | None = None
-    each: str | None = None
-    is_shared: bool = False
-    why_shared: str | None = None
-    is_unused: bool = False
-    shared_by: str | None = field(default=None, compare=False)
-
-    def to_json(self) -> OpenValueJson:
-        return {"name": self.name, "least": self.least, "most": self.most, "each": self.each}
-
-
-@dataclass(frozen=True, slots=True)
-class FixedSizes:
-    """The numbers of elements at which a proof for every value holds, and the numeric parameters that are ``fixed``
-    there. ``open`` names those that are open here, but not at all sizes of the proof."""
-
-    sorts: Mapping[str, int]
-    fixed: Mapping[str, int | tuple[int, ...]]
-    open: tuple[str, ...]
-
-    def to_json(self) -> FixedSizesJson:
-        fixed = {name: list(value) if isinstance(value, tuple) else value for name, value in self.fixed.items()}
-        return {"sorts": dict(self.sorts), "fixed": fixed, "open": list(self.open)}
-
-
-@dataclass(frozen=True, slots=True)
-class AnySize:
-    """The basis of a proof for any size.
-
-    ``sorts`` gives the parameters that size each sort. The spec's text is the same at ``compared`` sizes, except for
-    actions that are absent at the sizes in ``fewer``. ``counters`` sums are tracked, with ``changes`` proved updates.
-    ``explored`` counts the states searched for lemmas at each small size.
-
-    ``values`` are the other open parameters. ``is_restricted`` says that the spec rejects some of their combinations,
-    and ``fixed_sizes`` why a size stays fixed beside them.
-    """
-
-    sorts: Mapping[str, tuple[str, ...]]
-    fewer: tuple[str, ...]
-    compared: int
-    counters: int
-    changes: int
-    explored: Mapping[str, int]
-    values: tuple[OpenValue, ...] = field(default=(), kw_only=True)
-    is_restricted: bool = field(default=False, kw_only=True)
-    fixed_sizes: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    conditions: tuple[str, ...] = field(default=(), kw_only=True)
-    """What holds of the combinations that the spec accepts, such as "size <= quota"."""
-    derived: Mapping[str, str | None] = field(default_factory=dict, kw_only=True)
-    """The parameters whose defaults the spec computes from open ones, each with its formula if that is known."""
-    at_sizes: tuple[FixedSizes, ...] = field(default=(), kw_only=True)
-    """For a spec with a scheduling cycle, the only sizes at which the ``values`` are covered."""
-
-    @property
-    def open_parameters(self) -> set[str]:
-        """The names of the sizes and values that the proof leaves open, of those that follow them, and of those for
-        which ``at_sizes`` says what is covered."""
-        sizes = (name for names in self.sorts.values() for name in names)
-        by_layout = (name for layout in self.at_sizes for name in (*layout.fixed, *layout.open))
-        return {*sizes, *(value.name for value in self.values), *self.derived, *by_layout}
-
-    def to_json(self) -> AnySizeJson:
-        return {
-            "sorts": {sort: list(names) for sort, names in self.sorts.items()},
-            "fewer": list(self.fewer),
-            "compared": self.compared,
-            "counters": self.counters,
-            "changes": self.changes,
-            "explored": dict(self.explored),
-            "values": [value.to_json() for value in self.values],
-            "conditions": list(self.conditions),
-            "derived": dict(self.derived),
-            "at_sizes": [layout.to_json() for layout in self.at_sizes],
         }
 
 
@@ -385,6 +314,7 @@ class Proof:
     subject: Subject | None = field(default=None, kw_only=True, repr=False, compare=False)
     """For any size, the machine that the arguments are about."""
     main: tuple[MainProperty, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    """The properties that the spec marks as its point."""
     never_fired: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The actions that have no excuse, and fire at no size or value that the proof covers."""
     not_seen_to_fire: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
@@ -403,18 +333,17 @@ class Proof:
     """What became of the certificate, if one was asked for."""
 
     def __post_init__(self) -> None:
-        claimed = tuple(
-            each
-            if (verdict := doubted(each.verdict, self.warnings)) is each.verdict
-            else Claimed(verdict, seconds=each.seconds)
-            for each in self.claimed
-        )
-        object.__setattr__(self, "claimed", claimed)
+        object.__setattr__(self, "claimed", tuple(map(self._doubted, self.claimed)))
+
+    def _doubted(self, claim: Claimed) -> Claimed:
+        """Withdraw a proof, with its lemmas, if a warning says that the spec may not mean what its author intends."""
+        verdict = doubted(claim.verdict, self.warnings)
+        return claim if verdict is claim.verdict else Claimed(verdict, seconds=claim.seconds)
 
     @property
     def properties(self) -> tuple[PropertyVerdict, ...]:
         """The verdicts alone."""
-        return tuple(each.verdict for each in self.claimed)
+        return tuple(claim.verdict for claim in self.claimed)
 
     @property
     def main_verdicts(self) -> list[MainVerdict]:
@@ -424,10 +353,11 @@ class Proof:
     @property
     def outcome(self) -> Outcome:
         """The worst outcome, in the order VIOLATED, UNKNOWN, VACUOUS, HOLDS."""
-        found = {v.outcome for v in self.properties}
+        found = {verdict.outcome for verdict in self.properties}
         if self.never_fired:
             found.add(Outcome.VACUOUS)
-        worst = next((o for o in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if o in found), Outcome.HOLDS)
+        worst_first = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
+        worst = next((outcome for outcome in worst_first if outcome in found), Outcome.HOLDS)
         return earned(worst, self.warnings)
 
     @property
@@ -438,13 +368,15 @@ class Proof:
     @property
     def assumes(self) -> tuple[str, ...]:
         """Those of `values_in_range` and `one_write_per_cell` that have no row and no proof. No HOLDS rests on them."""
-        return assumptions([*(each.name for each in self.properties), *self.proved_built_in])
+        return assumptions([*(verdict.name for verdict in self.properties), *self.proved_built_in])
 
     @property
     def first_violation(self) -> PropertyVerdict | None:
         """The violated property with the shortest trace."""
-        violated = [v for v in self.properties if v.outcome is Outcome.VIOLATED and v.trace is not None]
-        return as_finding(min(violated, key=lambda v: len(v.trace or ()), default=None))
+        violated = [
+            verdict for verdict in self.properties if verdict.outcome is Outcome.VIOLATED and verdict.trace is not None
+        ]
+        return as_finding(min(violated, key=lambda verdict: len(verdict.trace or ()), default=None))
 
     @property
     def leading_violation(self) -> PropertyVerdict | None:
@@ -454,7 +386,7 @@ class Proof:
     def __getitem__(self, name: str) -> Claimed:
         """The answer for one property. KeyError if there is none of that name."""
         property_named(self.spec, self.properties, name)
-        return next(each for each in self.claimed if each.verdict.name == name)
+        return next(claim for claim in self.claimed if claim.verdict.name == name)
 
     def to_json(self) -> ProofJson:
         """The JSON of ``gangproof prove``."""
@@ -463,7 +395,7 @@ class Proof:
             "parameters": dict(self.parameters),
             "verdict": self.outcome.value,
             "main": [verdict.to_json() for verdict in self.main_verdicts],
-            "properties": [each.to_json() for each in self.claimed],
+            "properties": [claim.to_json() for claim in self.claimed],
             "left_out": list(self.left_out),
             "left_out_violated": {name: search.to_json() for name, search in self.left_out_violated.items()},
             "never_fired": list(self.never_fired),

@@ -22,7 +22,8 @@ if TYPE_CHECKING:
     from model.conform import Conformance
     from model.language import Machine
     from model.prove.certificate.read import Certified
-    from model.results.proof import AnySize, Proof
+    from model.results.proof import Proof
+    from model.results.proof_extent import AnySize
     from model.results.trace import Trace
     from model.results.verdict import PropertyVerdict, ScopeVerdict, Verdict
     from reference.scenarios import Outcome

@@ -1,4 +1,19 @@
-"""The answer of ``check``."""
+"""Arranges a `Verdict` as the answer of ``check``, in blocks that a terminal, a notebook or a page can show.
+
+A verdict has a result for each of perhaps thirty properties, but a reader can follow only one counterexample. So the
+answer tells one, and only names the other violations::
+
+    reservation (your file mine.py)                                        the heading
+    VIOLATED: every_gang_starts. After 2 steps, a loop of 4 steps ...      the headline
+    Expected: Each accepted gang starts, ...                               the property's docstring
+    1-2  submit(app1), admit(app1) ...                                     the run
+
+Without a violation, it lists the main properties, the undecided and the vacuous ones, and counts the rest.
+
+``shown`` is the name that ``--property`` gives. ``told`` is the result whose run is printed: that of ``shown``, or else
+the leading violation. A verdict may merge several sets of parameters. A *scope* is a set that the spec declares, and
+*chosen sets* come from draws or ranges.
+"""
 
 from __future__ import annotations
 
@@ -39,19 +54,15 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
 
     Beside a violation, the other properties are only named or counted. ``verbose`` adds the statistics, the table of
     all steps, all parameters and properties, how often each action fired, and the values that are never taken.
+    ``is_repeated_last`` says that the caller ends the answer with the command that repeats the run.
     """
     told = verdict[shown] if shown else verdict.leading_violation
     yield from _opening(verdict, told, shown, verbose=verbose)
     if told is not None:
-        yield from run_blocks(told, verbose=verbose)
-        part = verdict.scope_of(told)
-        if told.trace is not None and part is not None and part.command and not is_repeated_last:
-            yield how_to_repeat(part.command)
-        if told.trace is None and not verdict.selected:
-            yield Hint(command=f"--property only chooses the trace. To check no other property, write --only {shown}")
+        yield from _told_run(verdict, told, shown, verbose=verbose, is_repeated_last=is_repeated_last)
     option = "--property NAME"
     if told is not None and told.outcome is Outcome.VIOLATED and not verbose:
-        named = named_beside(verdict, told)
+        named = named_beside(verdict, told)  # by the headline
         unnamed = [result for result in verdict.properties if result.name not in named or len(named) > MAX_NAMES]
         others = [also_violated(unnamed, told, option), others_text(unnamed)]
         yield Lines([*others, *_unused_text(verdict), *remarks(verdict)])
@@ -60,16 +71,7 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
         yield from _properties_and_coverage(verdict, verbose=verbose)
     if not verbose and not verdict.what_to_run:
         yield all_properties(verdict.properties)
-    undeclared = verdict.draws.undeclared if verdict.draws else ()
-    if undeclared:
-        yield Section("To see what the verdict ignores:", [Code(violation.command) for violation in undeclared])
-    if verdict.draws and verbose:
-        yield Lines([draws_statistics(verdict.draws)])
-    if verdict.vacuity is not None:
-        yield from vacuity_blocks(verdict.vacuity)
-    in_headline = [violation.warning for violation in undeclared]
-    yield warning_lines(text for text in verdict.warnings if text not in in_headline)
-    yield changes_in_force(verdict.changes)
+    yield from _closing(verdict, verbose=verbose)
 
 
 def how_to_repeat(command: str) -> Section:
@@ -113,7 +115,34 @@ def _opening(verdict: Verdict, told: PropertyVerdict | None, shown: str | None, 
     yield from (Lines(first), *rest)
 
 
+def _told_run(
+    verdict: Verdict, told: PropertyVerdict, shown: str | None, *, verbose: bool, is_repeated_last: bool
+) -> Iterator[Block]:
+    """Yield the run of ``told``. One from other parameters comes with the command that shows it again."""
+    yield from run_blocks(told, verbose=verbose)
+    part = verdict.scope_of(told)
+    if told.trace is not None and part is not None and part.command and not is_repeated_last:
+        yield how_to_repeat(part.command)
+    if told.trace is None and not verdict.selected:
+        yield Hint(command=f"--property only chooses the trace. To check no other property, write --only {shown}")
+
+
+def _closing(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
+    """Yield what the draws and the mutants have found, the warnings, and a variation's changes."""
+    undeclared = verdict.draws.undeclared if verdict.draws else ()
+    if undeclared:
+        yield Section("To see what the verdict ignores:", [Code(violation.command) for violation in undeclared])
+    if verdict.draws and verbose:
+        yield Lines([draws_statistics(verdict.draws)])
+    if verdict.vacuity is not None:
+        yield from vacuity_blocks(verdict.vacuity)
+    in_headline = [violation.warning for violation in undeclared]
+    yield warning_lines(text for text in verdict.warnings if text not in in_headline)
+    yield changes_in_force(verdict.changes)
+
+
 def _scope_text(verdict: Verdict, result: PropertyVerdict) -> list[str]:
+    """Say in which scope ``result`` was found, unless the headline has its parameters already."""
     part = verdict.scope_of(result)
     is_in_headline = verdict.has_chosen_sets and result.outcome is Outcome.VIOLATED
     if part is None or is_in_headline:
@@ -123,6 +152,7 @@ def _scope_text(verdict: Verdict, result: PropertyVerdict) -> list[str]:
 
 
 def _properties_and_coverage(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
+    """Yield the verdicts of the properties, and what the search never saw happen."""
     yield main_table([] if verdict.what_to_run else verdict.main_verdicts)
     if verbose:
         yield properties_table(verdict.properties)
@@ -159,19 +189,19 @@ def headline(verdict: Verdict, shown: str | None = None, *, verbose: bool = Fals
 
     Without a violation, the number of states and the time follow. ``verbose`` always adds all statistics.
     """
-    c = verdict.coverage
+    coverage = verdict.coverage
     finding = f"{verdict.outcome.name}: {finding_text(verdict, shown)}"
     if told_violation(verdict) is not None and not verbose:
         return f"{finding}."
     if verdict.has_chosen_sets:
-        return f"{finding} ({c.seconds + c.compile_seconds:.2f} s)."
-    up_to = f" up to symmetry of {c.symmetry}" if c.symmetry else ""
+        return f"{finding} ({coverage.seconds + coverage.compile_seconds:.2f} s)."
+    up_to = f" up to symmetry of {coverage.symmetry}" if coverage.symmetry else ""
     in_scopes = f" in {counted(len(verdict.scopes), 'scope')}" if verdict.scopes else ""
     if not verbose:
-        seconds = c.seconds + c.compile_seconds
-        return f"{finding}. {counted(c.distinct_states, 'state')}{up_to}{in_scopes} ({seconds:.2f} s)."
-    extent = in_scopes or f", {counted(c.transitions, 'transition')}, depth {c.depth}"
-    cost = f"{c.seconds:.2f} s, compiled in {c.compile_seconds:.2f} s"
-    if c.distinct_states >= WORTH_BYTES:
-        cost += f", {c.bytes_per_state:.0f} bytes per state"
-    return f"{finding}. {counted(c.distinct_states, 'distinct state')}{up_to}{extent} ({cost})."
+        seconds = coverage.seconds + coverage.compile_seconds
+        return f"{finding}. {counted(coverage.distinct_states, 'state')}{up_to}{in_scopes} ({seconds:.2f} s)."
+    extent = in_scopes or f", {counted(coverage.transitions, 'transition')}, depth {coverage.depth}"
+    cost = f"{coverage.seconds:.2f} s, compiled in {coverage.compile_seconds:.2f} s"
+    if coverage.distinct_states >= WORTH_BYTES:
+        cost += f", {coverage.bytes_per_state:.0f} bytes per state"
+    return f"{finding}. {counted(coverage.distinct_states, 'distinct state')}{up_to}{extent} ({cost})."

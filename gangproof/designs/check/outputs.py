@@ -9,7 +9,7 @@ from pathlib import Path
 from gangproof.designs.check.answer import other_runs
 from gangproof.designs.check.exploring import Exploration
 from gangproof.designs.check.result import Checked
-from gangproof.designs.check.searches import Search
+from gangproof.designs.check.searches import ParameterSearch
 from gangproof.designs.reproduction.result import Manifests
 from gangproof.output.answer import with_notices
 from gangproof.runtime.arguments import StrPath
@@ -31,7 +31,9 @@ class Outputs:
     manifests: Path | None
     manifests_for: str | None
 
-    def check(self, search: Search, exploration: Exploration, *, checkpoint: Path | None, resume: Path | None) -> None:
+    def check(
+        self, search: ParameterSearch, exploration: Exploration, *, checkpoint: Path | None, resume: Path | None
+    ) -> None:
         """Raise UsageError if a file cannot be written, or would replace another of this run."""
         if exploration.names and self.manifests_for not in (None, *exploration.names, *BUILT_IN):
             raise UsageError(f"`only` leaves out {self.manifests_for}")

@@ -1,11 +1,15 @@
 """The ways in which `check` covers the values of a spec's parameters, behind one interface.
 
+The model checker explores one *set* of values at a time, such as ``nodes=2 quota=3``, and a fault may need another set.
+So there are four ways to choose sets, and each merges its results into one verdict:
+
     check SPEC              OneSet   the given values
-    check SPEC --scopes     Scopes   also the sets that the spec declares
-    check SPEC --draws 100  Draws    also drawn sets
+    check SPEC --scopes     Scopes   also the sets that the spec declares, which are called scopes
+    check SPEC --draws 100  Draws    also sets drawn at random
     check SPEC quota=1..3   Ranges   every combination
 
-`search_for` chooses one, and its caller needs only what `Search` declares.
+`search_for` chooses one, and its caller needs only what `ParameterSearch` declares. An `Exploration` holds the budgets,
+and explores one machine. An *assumption*, from ``--assume``, is a condition on the parameters that excludes some sets.
 """
 
 from __future__ import annotations
@@ -50,8 +54,8 @@ class OneSetOptions:
     mutant_progress: Callable[[int, int], None] | None = None
 
 
-class Search(abc.ABC):
-    """A way to cover values."""
+class ParameterSearch(abc.ABC):
+    """A way to cover the values of a spec's parameters."""
 
     machine: Machine
     """The machine that the answer is about. A trace from another set comes with its own."""
@@ -69,7 +73,7 @@ class Search(abc.ABC):
         self.check_properties(names)
 
 
-def search_for(spec: Spec, *, scopes: bool, draws: int | None, options: OneSetOptions) -> Search:
+def search_for(spec: Spec, *, scopes: bool, draws: int | None, options: OneSetOptions) -> ParameterSearch:
     """Choose the search. A parameter with a range selects `Ranges`."""
     if has_ranges(spec):
         return Ranges(instance_for(spec, "a range"))
@@ -97,7 +101,7 @@ def refuse_conflicts(spec: Spec, **options: object) -> None:
         raise UsageError(f"a range cannot be combined with `{given[0]}`")
 
 
-class OneSet(Search):
+class OneSet(ParameterSearch):
     """Explores one machine."""
 
     def __init__(self, spec: Spec, options: OneSetOptions) -> None:
@@ -123,6 +127,7 @@ class OneSet(Search):
         return _described(verdict, self.machine, exploration.names, self._assumption)
 
     def _with_vacuity(self, verdict: Verdict, exploration: Exploration) -> Verdict:
+        """Try mutants of the actions. A property that none of them violates is vacuous."""
         from model.mutants.vacuity import vacuity, with_vacuity
 
         # If the search had finished before the stop, the verdict must still list the mutants as untried.
@@ -140,11 +145,14 @@ class OneSet(Search):
         return with_vacuity(verdict, found)
 
 
-class Scopes(Search):
-    """Explores the given set and each scope that the spec declares, and merges the verdicts."""
+class Scopes(ParameterSearch):
+    """Explores the given set and each scope that the spec declares, and merges the verdicts.
+
+    ``are_required`` says that the user has asked for the scopes, and that they do not just come with the draws.
+    """
 
     def __init__(self, instance: Instance, *, are_required: bool = True) -> None:
-        self._first = nearest_included(instance)
+        self._first = nearest_included(instance)  # the assumption may exclude the defaults
         self.machine = self._first.machine
         self._instance = instance
         self._are_required = are_required
@@ -162,7 +170,8 @@ class Scopes(Search):
     def check_properties(self, names: Iterable[str | None]) -> None:
         # Only another scope may declare a property. Building the scopes is slow, so look there last.
         declared = {claim.name for claim in self.machine.properties}
-        if others := [name for name in names if name is not None and name not in declared]:
+        others = [name for name in names if name is not None and name not in declared]
+        if others:
             check_properties(self.machine, others, *(instance.machine for _, instance in self.by_scope))
 
     def run(self, exploration: Exploration) -> Verdict:
@@ -198,7 +207,7 @@ class Draws(Scopes):
         )
 
 
-class Ranges(Search):
+class Ranges(ParameterSearch):
     """Decides every combination of the values in the ranges."""
 
     def __init__(self, instance: Instance) -> None:
@@ -254,6 +263,7 @@ def _described(verdict: Verdict, built: Machine, names: Sequence[str], assumptio
 
 
 def _with_properties_of(verdict: Verdict, built: Machine) -> Machine:
+    """Return a copy of ``built`` without the properties that ``verdict`` has left out."""
     left_out = {result.name for result in verdict.left_out}
     other = copy.copy(built)
     other.properties = [claim for claim in built.properties if claim.name not in left_out]

@@ -12,7 +12,8 @@ from gangproof.output.text import counted
 from model.results.extent import covered_text, own_values_advice
 from model.results.headline import what_happens
 from model.results.main_properties import why_unprovable
-from model.results.proof import AnySize, Proof
+from model.results.proof import Proof
+from model.results.proof_extent import AnySize
 from model.results.verdict import Outcome
 from model.results.wording import assignment, format_values, listed
 from specs._support.subjects import pointer_to_code, subject_of

@@ -27,7 +27,8 @@ from model.language.terms.properties import IN_RANGE
 from model.prove.certificate.check import Answer, Checked
 from model.prove.certificate.read import Certified
 from model.results.extent import covered_text
-from model.results.proof import AnySize, assumptions
+from model.results.proof import assumptions
+from model.results.proof_extent import AnySize
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,7 +20,7 @@ from model.parameters.ranges.opening import open_or_narrow
 from model.parameters.ranges.program import NeedsValues, OpenProgram
 from model.parameters.tuples import items_of
 from model.prove.claims import Claim, claims
-from model.results.proof import AnySize, FixedSizes, OpenValue
+from model.results.proof_extent import AnySize, FixedSizes, OpenValue
 
 Values: TypeAlias = Mapping[str, int | tuple[int, ...]]
 

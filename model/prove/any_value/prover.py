@@ -38,7 +38,8 @@ from model.prove.any_value.violations import Violations
 from model.prove.words import Words
 from model.results.extent import at_sizes_text
 from model.results.main_properties import why_unprovable
-from model.results.proof import AnySize, Blocked, Claimed, EarlyVerdict, Lemma, Method, Notice, Proof
+from model.results.proof import Blocked, Claimed, EarlyVerdict, Lemma, Method, Notice, Proof
+from model.results.proof_extent import AnySize
 from model.results.trace import named_state
 from model.results.verdict import Outcome, PropertyVerdict
 from model.results.wording import format_values, listed

@@ -21,7 +21,8 @@ from model.prove.certificate.write import Part, certificate, text_of
 from model.prove.claims import claims
 from model.results.errors import FileError
 from model.results.json_types import CertificateJson
-from model.results.proof import AnySize, assumptions
+from model.results.proof import assumptions
+from model.results.proof_extent import AnySize
 from model.results.wording import typed
 
 Tell = Callable[[str], None]

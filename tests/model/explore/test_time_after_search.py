@@ -9,6 +9,7 @@ import jsonschema
 import pytest
 
 from model.explore import Exploration
+from model.explore.judging import Judge
 from model.explore.search.budget import Budget
 from model.explore.search.search import Found, Occurrence
 from model.explore.traces import recover
@@ -64,7 +65,8 @@ def late(exploration: Exploration) -> None:
 
 
 def answers(exploration: Exploration) -> list[PropertyVerdict]:
-    return [exploration._property(p) for p in exploration.program.machine.properties]
+    judge = Judge(exploration.search, exploration._recovery, exploration.budget)
+    return [judge.verdict(claim) for claim in exploration.program.machine.properties]
 
 
 def test_a_violation_has_a_shortest_trace_after_the_time_limit() -> None:

@@ -19,7 +19,7 @@ from model.parameters.family.open_family import open_family
 from model.parameters.family.sizes import Family
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import Unreadable
-from model.results.proof import OpenValue
+from model.results.proof_extent import OpenValue
 from model.results.verdict import Outcome
 from specs._support.parameters import check_size
 from tests.helpers.model import open_specs
