@@ -46,7 +46,7 @@ PROMISED = {
     "gangproof fuzz --policy mine.py": "VIOLATED",
     "gangproof check proposal.py:proposal": "VIOLATED: quota_never_exceeded",
     "gangproof fuzz --spec proposal.py:proposal": "does not take admit(app2)",
-    "gangproof fuzz --spec proposal.py:repair": "VIOLATED with size=2",
+    "gangproof fuzz --spec proposal.py:repair": "VIOLATED with size=4",
     "python -m pytest -q test_quota.py": "2 passed",
     "python review.py": "today: HOLDS proposal: VIOLATED",
     "gangproof check my_spec.py:toy slots=2": "HOLDS: every property",

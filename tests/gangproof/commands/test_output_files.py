@@ -74,7 +74,7 @@ ONLY_READ = {
     "fuzz": ("--property", "--replay"),
     "place": ("--nodes",),
     "replay": ("--trace",),
-    "review": ("--common",),
+    "review": ("--common", "--nodes"),
     "schedule": ("--nodes",),
     "simulate": ("--trace", "--nodes", "--settings", "--throughputs"),
     "snapshot": ("--kubeconfig", "--ray-config", "--ray-python"),

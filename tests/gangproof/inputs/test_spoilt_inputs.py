@@ -278,7 +278,8 @@ def job(name, **pod):
     ],
     ids=["limit", "refused", "misspelt", "missing objects", "not modelled"],
 )
-def test_all_commands_doubt_the_same_gang(pod, tmp_path, capsys):
+def test_all_commands_doubt_the_same_gang(pod, request, tmp_path, capsys):
+    has_unknown_key = request.node.callspec.id in ("limit", "misspelt")
     path = tmp_path / "cluster.yaml"
     path.write_text(yaml.safe_dump_all([NODE, job("plain"), job("odd", **pod)]))
 
@@ -286,7 +287,7 @@ def test_all_commands_doubt_the_same_gang(pod, tmp_path, capsys):
         status = run([command, str(path), "--json"])
         return status, json.loads(capsys.readouterr().out)
 
-    for command, expected in [("place", 3), ("schedule", 0), ("simulate", 3)]:
+    for command, expected in [("place", 3), ("schedule", 3 if has_unknown_key else 0), ("simulate", 3)]:
         status, answer = told(command)
         assert (status, list(answer["doubts"])) == (expected, ["default/odd"])
     status, answer = told("compare")

@@ -115,5 +115,5 @@ def test_place_names_the_objective_that_reads_a_preference():
     caveats = gp.place(cluster).cluster.caveats
     assert len(caveats) == 2
     for caveat in caveats:
-        objectives = caveat.text.rpartition("--objective ")[2].strip("`").split(",")
+        objectives = caveat.text.split("`")[-2].split(",")
         assert caveat.subject not in {each.subject for each in gp.place(cluster, objectives=objectives).cluster.caveats}

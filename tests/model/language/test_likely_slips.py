@@ -364,7 +364,12 @@ def test_code_that_means_what_it_says_is_accepted(tmp_path: Path, parts: dict[st
 
 def test_neither_check_nor_prove_holds_until_the_line_is_marked(tmp_path: Path) -> None:
     for comment, expected in (("", Outcome.UNKNOWN), ("# intended", Outcome.HOLDS)):
-        spec, _ = write(tmp_path, action=f"room = held[j] < size {comment}", claim="return all_(idle(j) for j in Job)")
+        spec, _ = write(
+            tmp_path,
+            scope="@m.terminal\ndef all_run(): return all_(phase[j] == Phase.RUNNING for j in Job)",
+            action=f"room = held[j] < size {comment}",
+            claim="return all_(idle(j) for j in Job)",
+        )
         assert (gangproof.check(spec).outcome, gangproof.prove(spec).outcome) == (expected, expected)
 
 

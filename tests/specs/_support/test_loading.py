@@ -35,7 +35,7 @@ class Mood(enum.Enum):
 LIMIT = 3
 
 def toy(things: int = 2, mood: Mood = Mood.GOOD, flag: bool = False, each: int | tuple[int, ...] = 1) -> Machine:
-    m = Machine("toy")
+    m = Machine("toy"); del mood, each
     m.sort(Thing, things)
     on = m.variable("on", Thing, bool, init=flag)
     @m.action
