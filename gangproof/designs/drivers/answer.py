@@ -107,6 +107,11 @@ def _headline(result: FuzzedDriver) -> str:
             f"VACUOUS: no run reached the goal of {result.missed_goal}{where}. The scheduler kept stopping where "
             f"{result.missed_action} could have led there. There was no violation in {scope}."
         )
+    if result.has_untested_input:
+        return (
+            f"VACUOUS: {result.driver} declined every {listed_briefly(result.declined)}, so a part of {result.spec} "
+            f"was not tested. Extend the driver, or test only what it accepts. There was no violation in {scope}."
+        )
     if not result:
         return f"VACUOUS: {result.driver} reported no step and no state after any of {inputs}, so nothing was compared."
     counts = {"reported step": result.steps, "observed state": result.observations}

@@ -167,8 +167,11 @@ class _Test:
         except BudgetSpent as spent:
             self._update(reason=str(spent))
         everywhere = self._subject.counts.acceptance
-        declined = (kind for kind in first.counts.acceptance.never_applied() if not everywhere.has_applied(kind))
-        self._update(declined=tuple(map(kind_text, declined)))
+        declined = [kind for kind in first.counts.acceptance.never_applied() if not everywhere.has_applied(kind)]
+        self._update(
+            declined=tuple(map(kind_text, declined)),
+            has_untested_input=any(kind[0] in first.words.inputs for kind in declined),
+        )
 
     def replay(self, saved: Saved) -> None:
         """Send the inputs of a saved run."""

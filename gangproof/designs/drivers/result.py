@@ -74,6 +74,8 @@ class FuzzedDriver(Answer):
     """For each action that a test without a failure never took: ``impossible``, ``declined`` or ``not_reached``."""
     declined: tuple[str, ...] = ()
     """The inputs that the driver always declined, such as ``timeout`` or ``submit(app3)``. No pass covers them."""
+    has_untested_input: bool = False
+    """Whether one of those is an action of the spec, and not only an event of the driver's own."""
     missed_goal: str = ""
     """A property whose goal no run reached, because the scheduler kept stopping short of it."""
     missed_action: str = ""
@@ -113,12 +115,12 @@ class FuzzedDriver(Answer):
 
     @property
     def outcome(self) -> Outcome:
-        """VIOLATED, UNKNOWN, VACUOUS if nothing was compared or a goal was missed, or PASSED."""
+        """VIOLATED, UNKNOWN, VACUOUS if nothing was compared or a goal or an input was missed, or PASSED."""
         if self.failure:
             return Outcome.VIOLATED
         if self.reason:
             return Outcome.UNKNOWN
-        if self.missed_goal:
+        if self.missed_goal or self.has_untested_input:
             return Outcome.VACUOUS
         is_checked = self.is_replay and self.inputs and self.has_urgent  # the right answer may be no step at all
         return Outcome.PASSED if self.steps or self.observations or is_checked else Outcome.VACUOUS

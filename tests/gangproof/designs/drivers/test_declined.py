@@ -3,7 +3,8 @@
 import pytest
 
 import gangproof
-from tests.helpers.gangproof.quota import Right, quota_spec
+from model.language import any_, implies
+from tests.helpers.gangproof.quota import Gang, Phase, Right, quota_spec
 
 pytestmark = pytest.mark.extended
 
@@ -38,13 +39,42 @@ def test_a_value_at_which_an_input_is_always_declined_is_not_covered():
     ("declines", "named"),
     [(lambda _, name, gang: gang == "gang2", "submit(gang2)"), (lambda _, name, gang: name == "finish", "finish")],
 )
-def test_the_headline_names_what_is_always_declined_at_the_given_sizes(declines, named):
+def test_an_input_that_is_always_declined_at_the_given_sizes_is_no_pass(declines, named):
     result = gangproof.fuzz_driver(quota_spec, declining(declines), inputs=400, draws=0)
-    assert result.declined == (named,)
+    assert (result.outcome, result.declined) == ("vacuous", (named,))
+    assert result.exit_status != 0
     assert f"declined every {named}" in headline(result)
+
+
+def test_an_event_that_is_always_declined_leaves_no_part_of_the_spec_untested():
+    class Ticking(Right):
+        def events(self):
+            return [("tick",)]
+
+        def perform(self, action, *arguments):
+            return NotImplemented if action == "tick" else list(super().perform(action, *arguments))
+
+    result = gangproof.fuzz_driver(quota_spec, Ticking, inputs=400, draws=0)
+    assert (result.outcome, result.declined) == ("passed", ("tick",))
 
 
 def test_an_input_that_is_declined_only_at_times_is_covered():
     rig = declining(lambda rig, name, _: name == "submit" and "LAUNCHING" in rig.phase.values())
     result = gangproof.fuzz_driver(quota_spec, rig, inputs=6000)
     assert (result.outcome, result.declined, result.draws.skipped) == ("passed", (), 0)
+
+
+def test_a_likely_slip_in_the_spec_is_no_pass_either():
+    def slipped(size: tuple[int, ...] = (2, 3), quota: int = 4):
+        m = quota_spec(size=size, quota=quota)
+        (phase,) = m.variables
+
+        @m.always
+        def one_has_ended():
+            return any_(implies(phase[g] == Phase.DONE, phase[g] != Phase.NEW) for g in Gang)
+
+        return m
+
+    result = gangproof.fuzz_driver(slipped, Right, inputs=400, draws=0)
+    assert (result.outcome, result.failure, result.exit_status) == ("unknown", None, 3)
+    assert "likely slip" in headline(result)
