@@ -115,6 +115,8 @@ class Draws:
     """Further sets, which were searched without a full build of the spec."""
     reach: Mapping[str, int] = field(default_factory=dict)
     """For each sort whose size is drawn, the most elements that several complete searches have had."""
+    is_reach_joint: bool = True
+    """Whether several searches have had all of those numbers at once."""
     ran_out_of: Literal["work", "sets"] | None = None
     """Why fewer sets were explored than asked for, unless a fault or an interruption is the reason."""
     undeclared: tuple[UndeclaredViolation, ...] = ()
@@ -132,9 +134,11 @@ class Draws:
 
     @property
     def how_far(self) -> str:
-        """The `reach`, to follow a number of sets, as in " with up to 5 pods and 3 queues". It may be empty."""
+        """The `reach`, to follow a number of sets, as in " with up to 5 pods or 3 queues". It may be empty."""
         counts = [_elements(count, sort) for sort, count in self.reach.items()]
-        return f" with up to {listed(counts)}" if counts else ""
+        if not counts:
+            return ""
+        return f" with up to {listed(counts) if self.is_reach_joint else ' or '.join(counts)}"
 
     def to_json(self) -> DrawsJson:
         return {

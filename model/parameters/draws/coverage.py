@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import operator
 from collections import Counter
 from collections.abc import Mapping
 from typing import Final
@@ -19,7 +20,8 @@ class Coverage:
 
     def __init__(self, given: Mapping[str, int]) -> None:
         self._given: Final = given
-        self._sets_by_size: Final = {sort: Counter[int]() for sort in given}
+        self._sets_by_sizes: Final = Counter[tuple[int, ...]]()
+        """The complete searches for each combination of sizes, which are in the order of ``given``."""
         self.built = 0
         """The sets that were built, and at which some states were searched."""
         self.cut_short = 0
@@ -48,12 +50,19 @@ class Coverage:
     def reach(self) -> dict[str, int]:
         """For each sort, the most elements that several complete searches have had, or else the given number."""
         reach = {}
-        for sort, sets_by_size in self._sets_by_size.items():
-            largest = sorted(sets_by_size.elements(), reverse=True)
-            reach[sort] = max([self._given[sort], *largest[_SETS_TO_REACH - 1 : _SETS_TO_REACH]])
+        for place, (sort, given) in enumerate(self._given.items()):
+            largest = sorted((sizes[place] for sizes in self._sets_by_sizes.elements()), reverse=True)
+            reach[sort] = max([given, *largest[_SETS_TO_REACH - 1 : _SETS_TO_REACH]])
         return reach
 
+    @property
+    def is_reach_joint(self) -> bool:
+        """Whether the numbers of `reach` were also searched together, and not only one sort at a time."""
+        reach = self.reach
+        if reach == self._given:
+            return True
+        as_large = [sizes for sizes in self._sets_by_sizes.elements() if all(map(operator.ge, sizes, reach.values()))]
+        return len(as_large) >= _SETS_TO_REACH
+
     def _add_sizes(self, sizes: Mapping[str, int], sets: int) -> None:
-        for sort, size in sizes.items():
-            if sort in self._sets_by_size:
-                self._sets_by_size[sort][size] += sets
+        self._sets_by_sizes[tuple(sizes.get(sort, 0) for sort in self._given)] += sets

@@ -146,3 +146,34 @@ def with_initial_list(size: tuple[int, ...] = (1, 2)) -> Machine:
 def test_a_size_is_drawn_although_a_variable_has_an_initial_value_for_each_element():
     result = gangproof.check(with_initial_list, draws=10)
     assert len(result.scopes[-1].scope.parameters["size"]) == 3
+
+
+class Queue(Sort):
+    pass
+
+
+def with_few_elements(jobs: int = 1, queues: int = 1, quota: int = 2, is_joint: bool = True) -> Machine:
+    """Unless ``is_joint``, it accepts a second job or a second queue, but not both."""
+    if max(jobs, queues) > 2 or (jobs == queues == 2 and not is_joint):
+        raise ValueError("too many elements")
+    m = Machine("with_few_elements")
+    m.sort(Job, jobs)
+    m.sort(Queue, queues)
+    limit = m.constant("limit", Queue, quota)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    @m.action
+    def toggle(j: Job):
+        runs[j] = ~runs[j]
+
+    @m.always
+    def within_quota():
+        return all_(count_(runs[j] for j in Job) <= limit[q] + 2 for q in Queue)
+
+    return m
+
+
+@pytest.mark.parametrize(("is_joint", "word"), [(True, "and"), (False, "or")])
+def test_the_answer_claims_two_sizes_together_only_if_they_were_searched_together(is_joint, word):
+    result = gangproof.check(with_few_elements, draws=60, is_joint=is_joint)
+    assert result.draws.how_far == f" with up to 2 jobs {word} 2 queues"
