@@ -26,7 +26,9 @@ def _accepted_values_text(found: AnySize) -> str:
     for value in found.values:
         by_bounds.setdefault(_bounds_text(value), []).append(value.name)
     groups = [f"every {listed(names)} {bounds}" for bounds, names in by_bounds.items()]
-    return f"for {listed(groups)} that the spec accepts"
+    shared = [value.name for value in found.values if value.is_shared]
+    caveat = f" (the same {listed(shared)} for all)" if shared else ""
+    return f"for {listed(groups)} that the spec accepts{caveat}"
 
 
 def at_sizes_text(found: AnySize) -> str:

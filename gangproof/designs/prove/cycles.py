@@ -17,16 +17,14 @@ from gangproof.designs.specs import Instance
 from gangproof.runtime.arguments import value_text
 from gangproof.runtime.deadline import Deadline
 from model.language import Machine
-from model.language.machine.out_of_date import Note
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
 from model.parameters.points import Build
 from model.parameters.shape import Shape
 from model.parameters.tuples import is_numeric
 from model.prove.any_value.prover import Question, prove_any_value
-from model.results.proof import Claimed, Method, Proof, Search
-from model.results.trace import in_steps
-from model.results.verdict import Outcome, PropertyVerdict, Verdict
-from model.results.wording import format_values
+from model.prove.any_value.violations import violation_row
+from model.results.proof import Proof, Search
+from model.results.verdict import Outcome, Verdict
 from specs._support.building import builder
 from specs._support.families import SpecFamily
 from specs._support.forwarding import may_derive_defaults
@@ -173,22 +171,16 @@ def _with_violations(proof: Proof, search: Verdict, fixed: Mapping[str, object],
                 if result.is_known:
                     marked_as_known.add(result.name)
             elif result.name not in rows or rows[result.name].outcome is not Outcome.VIOLATED:
-                rows[result.name] = _violation(result, found_by, seconds)
-    # The proof has the spec's own warnings already. The others are about the search, on which it does not rest.
-    notes = [Note(warning) for warning in search.warnings if warning not in proof.warnings]
+                rows[result.name] = violation_row(result, found_by, seconds)
+    # A crash or a likely slip at other sizes counts as a violation there would, so no warning becomes a note.
+    warnings = [warning for warning in search.warnings if warning not in proof.warnings]
     return replace(
         proof,
         claimed=tuple(rows.values()),
-        warnings=(*proof.warnings, *notes),
+        warnings=(*proof.warnings, *warnings),
         left_out_violated=unselected,
         known_violations=frozenset(marked_as_known),
     )
-
-
-def _violation(result: PropertyVerdict, found_by: Search, seconds: float) -> Claimed:
-    where = f" with {format_values(found_by.parameters)}" if found_by.parameters else ""
-    told = replace(result, how=f"violated after {in_steps(len(result.trace or ()))}{where}")
-    return Claimed(told, Method.EXPLORED, seconds=seconds, found_by=found_by)
 
 
 def _liveness_command(instance: Instance, liveness: Sequence[str], search: Verdict | None) -> str:

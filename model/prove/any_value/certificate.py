@@ -29,7 +29,14 @@ from model.parameters.smt.solving import Deadline, OutOfTime
 from model.parameters.smt.terms import Unreadable
 from model.parameters.tuples import is_numeric
 from model.prove.any_value.comparison import compare_at_large_values, compare_each_path
-from model.prove.any_value.opening import Layout, OpenLayout, claims_to_prove, extent_of, open_layout
+from model.prove.any_value.opening import (
+    Layout,
+    OpenLayout,
+    claims_to_prove,
+    extent_of,
+    not_always_declared,
+    open_layout,
+)
 from model.prove.any_value.prover import Decided, Proofs
 from model.prove.certificate.check import Answer, Checked, Tell, first_difference, other_subject, solve, solve_file
 from model.prove.certificate.contents import (
@@ -247,6 +254,10 @@ def _check(certified: Certified, build: Build, machine: Machine, deadline: Deadl
     stated = _stated_sections(certified)
     if len(stated) != len(programs) or not all(opened.programs for opened in covered):
         problem = f"it has proofs for {len(stated)} paths through the spec's function, but there are {len(programs)}"
+        return _unsolved(certified, Answer.REFUSED, problem)
+    missing = [name for opened in covered for name in not_always_declared(opened, certified.claims, machine)]
+    if missing:
+        problem = f"it claims {missing[0]}, which the spec declares only for some of these sizes and values"
         return _unsolved(certified, Answer.REFUSED, problem)
     # Only now is it known which of the other parameters the spec computes from the open ones.
     extent = extent_of(covered, machine, deadline)

@@ -8,7 +8,7 @@ from typing import Any, TypeAlias
 
 from gangproof.runtime.deadline import Deadline
 from model.language import Machine
-from model.language.terms.open_values import names_in_term
+from model.language.terms.open_values import names_in_term, term_of
 from model.language.terms.properties import NO_FAULT
 from model.language.terms.sizes import Term
 from model.parameters.budget import Budget
@@ -106,6 +106,16 @@ def claims_to_prove(program: OpenProgram, properties: Sequence[str]) -> list[Cla
     return [provable[name] for name in dict.fromkeys([*fault_claims(program), *properties]) if name in provable]
 
 
+def not_always_declared(opened: OpenLayout, names: Sequence[str], given: Machine) -> list[str]:
+    """Those of ``names`` that some path lacks, as after ``if quota < 10:``. Nothing is proved of them on that path.
+
+    A property that is generated for ``given`` is absent only where it has nothing to say.
+    """
+    generated = {claim.name for claim in given.properties if claim.is_generated}
+    by_path = [{claim.name for claim in claims_to_prove(program, names)} for program in opened.programs]
+    return [name for name in names if name not in generated and any(name not in declared for declared in by_path)]
+
+
 def extent_of(covered: Sequence[OpenLayout], given: Machine, deadline: Deadline) -> AnySize:
     """What a proof in each of the layouts ``covered`` shows about the spec of which ``given`` is one machine."""
     shown = [opened for opened in covered if not any(_is_within(opened, other) for other in covered)]
@@ -114,7 +124,7 @@ def extent_of(covered: Sequence[OpenLayout], given: Machine, deadline: Deadline)
     at_sizes = [
         FixedSizes(
             sorts=opened.sorts,
-            fixed=opened.layout.fixed,
+            fixed={**opened.layout.fixed, **_unshown_lengths(opened)},
             open=tuple(name for name in opened.layout.open if name not in always_open),
         )
         for opened in shown
@@ -136,6 +146,28 @@ def extent_of(covered: Sequence[OpenLayout], given: Machine, deadline: Deadline)
     )
 
 
+def _unshown_lengths(opened: OpenLayout) -> dict[str, int]:
+    """The length of each open tuple that the numbers of elements do not show, because it has no item per element."""
+    lengths = {}
+    for name in opened.layout.open:
+        example = opened.layout.values[name]
+        if isinstance(example, tuple) and len(example) not in _sizes_described_by(opened, name):
+            lengths[f"len({name})"] = len(example)
+    return lengths
+
+
+def _sizes_described_by(opened: OpenLayout, name: str) -> set[int]:
+    """The number of elements of each sort that has a constant with entries from all numbers of the parameter."""
+    machine = opened.programs[0].machine
+    numbers = {number for number in opened.layout.box().ranges if parameter_of(number) == name}
+    sizes = set()
+    for table in machine.tables:
+        read = {number for entry in table.values.values() for number in names_in_term(term_of(entry))}
+        if numbers <= read:
+            sizes |= {machine.sorts[sort].size for sort in table.sorts}
+    return sizes
+
+
 def _is_within(narrow: OpenLayout, wide: OpenLayout) -> bool:
     """Whether ``wide`` is the same layout with more parameters open."""
     return narrow.layout.values == wide.layout.values and set(narrow.layout.open) < set(wide.layout.open)
@@ -153,7 +185,13 @@ def _open_value(covered: Sequence[OpenLayout], name: str, deadline: Deadline) ->
             greatest.append(regions.most(accepted, number))
     opened_from = max(opened.layout.least_of(name) for opened in covered)  # no layout says anything below its box
     known = [value for value in greatest if value is not None]
-    return OpenValue(name, least=max(min(least), opened_from), most=max(known) if known == greatest else None)
+    is_one_number = isinstance(covered[0].layout.values[name], int)
+    return OpenValue(
+        name,
+        least=max(min(least), opened_from),
+        most=max(known) if known == greatest else None,
+        is_shared=is_one_number and any(_sizes_described_by(opened, name) for opened in covered),
+    )
 
 
 def _conditions(opened: OpenLayout, values: Sequence[OpenValue], deadline: Deadline) -> tuple[str, ...]:

@@ -29,6 +29,7 @@ from model.prove.any_value.opening import (
     claims_to_prove,
     extent_of,
     fault_claims,
+    not_always_declared,
     open_layout,
     point_of,
 )
@@ -58,6 +59,7 @@ _CASES_WORK: Final = 5.0
 """To show that a case which no sample has never occurs."""
 
 _LIVENESS: Final = frozenset(kind.value for kind in PropertyKind if kind.is_liveness)
+_NOT_ALWAYS_DECLARED: Final = "the spec declares it only for some values; select those with --assume"
 _NEEDS_CHECK: Final = "with in_order, then() or local(), only `check` decides liveness"
 
 
@@ -156,8 +158,7 @@ class _Prover:
         if not decided.proved:
             return
         budget.tell("comparing the open spec with ordinary ones")
-        for machine in compare_each_path(question.build, given, budget, question.machine):
-            self._warnings.update(dict.fromkeys(machine.warnings))
+        self._keep_warnings(compare_each_path(question.build, given, budget, question.machine))
         compare_at_large_values(question.build, given, budget)
         self._cases.decide(given, decided.samplers, budget, _CASES_WORK * self._effort)
         self._covered.append(decided)
@@ -209,10 +210,15 @@ class _Prover:
             decided = self._decide(opened, proved, needs_all=True)
             if decided.proved == proved:
                 with contextlib.suppress(Unreadable):
-                    compare_each_path(self._question.build, opened, self._budget)
+                    self._keep_warnings(compare_each_path(self._question.build, opened, self._budget))
                     self._cases.add_sampled(opened, decided.samplers)
                     self._covered.append(decided)
             return
+
+    def _keep_warnings(self, machines: Iterable[Machine]) -> None:
+        """A likely slip in any covered set puts the proof in doubt."""
+        for machine in machines:
+            self._warnings.update(dict.fromkeys(machine.warnings))
 
     # ---- one layout
 
@@ -227,7 +233,10 @@ class _Prover:
         work = self._effort * (_FURTHER_WORK if needs_all else _GIVEN_WORK)
         attempts: list[Attempt] = []
         samplers = []
-        proved = list(names)
+        missing = not_always_declared(opened, names, self._question.machine)
+        for name in missing:
+            self._give_up(name, _NOT_ALWAYS_DECLARED)
+        proved = [name for name in names if name not in missing]
         with budget.limited_to(_MOST_FOR_ALL_PATHS * work):
             for program in opened.programs:
                 watched = [*claims_to_prove(program, self._safety), *self._cases.never_claims(program).values()]

@@ -14,13 +14,20 @@ from model.parameters.budget import Budget
 from model.parameters.points import Build, Point, built
 from model.results.proof import Claimed, EarlyVerdict, Method, Search
 from model.results.trace import in_steps
-from model.results.verdict import Outcome
+from model.results.verdict import Outcome, PropertyVerdict
 from model.results.wording import format_values
 
 _FIRST_STATES: Final = 100_000
 """A fraction of a second."""
 _CONFIRMING_STATES: Final = 2_000_000
 """The sampler follows only some runs, so a plain search may need far more states to reach the same fault."""
+
+
+def violation_row(verdict: PropertyVerdict, found_by: Search, seconds: float) -> Claimed:
+    """The row of a proof for a violation that a plain search has found."""
+    where = f" with {format_values(found_by.parameters)}" if found_by.parameters else ""
+    told = replace(verdict, how=f"violated after {in_steps(len(verdict.trace or ()))}{where}")
+    return Claimed(told, Method.EXPLORED, seconds=seconds, found_by=found_by)
 
 
 class Violations:
@@ -69,11 +76,9 @@ class Violations:
             return None
         coverage = explored.verdict.coverage
         search = Search(self.changes(point), coverage.distinct_states, coverage.complete)
-        where = f" with {format_values(search.parameters)}" if search.parameters else ""
         for verdict in explored.verdict.properties:
             if verdict.outcome is Outcome.VIOLATED and verdict.name in wanted:
-                how = f"violated after {in_steps(len(verdict.trace or ()))}{where}"
-                (told,) = with_evidence(machine, [replace(verdict, how=how)])
-                self.found[verdict.name] = Claimed(told, Method.EXPLORED, seconds=deadline.spent, found_by=search)
+                (told,) = with_evidence(machine, [verdict])
+                self.found[verdict.name] = violation_row(told, search, deadline.spent)
                 self._budget.tell(EarlyVerdict(f"{verdict.name}: VIOLATED"))
         return explored

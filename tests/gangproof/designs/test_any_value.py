@@ -7,6 +7,7 @@ import inspect
 import pytest
 
 import gangproof
+from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UserError
 from model.language import (
     Machine,
@@ -318,6 +319,72 @@ def test_a_number_that_cannot_be_open_is_named_or_else_is_refused():
     assert gangproof.prove(listing, any_values="quota,steps").outcome is Outcome.UNKNOWN
 
 
+def test_a_property_that_only_some_values_declare_is_proved_only_for_those():
+    def partly(quota: int = 2) -> Machine:
+        m = counter(quota, slip=Slip.BRANCH)
+        if quota > 50:
+            m.properties.clear()
+        return m
+
+    assert prove(partly)["within_quota"].outcome is Outcome.UNKNOWN
+    assert prove(partly, assume="quota <= 50").outcome is Outcome.HOLDS
+
+
+def test_a_size_without_the_property_is_not_covered():
+    def lonely(jobs: int = 1, quota: int = 2) -> Machine:
+        m = counter(quota)
+        m.sort(Job, jobs)
+        if jobs > 1:
+            m.properties.clear()
+        return m
+
+    assert [layout.sorts for layout in prove(lonely).any_size.at_sizes] == [{"Job": 1}]
+
+
+def test_the_answer_names_the_length_of_a_tuple_that_is_not_per_element():
+    def tiered(tiers: tuple[int, ...] = (1, 2)) -> Machine:
+        return counter(sum(tiers), is_checked=len(tiers) < 5)
+
+    proof = prove(tiered)
+    assert proof.outcome is Outcome.HOLDS
+    assert "len(tiers)=2" in words(proof)
+
+
+def test_the_answer_says_if_all_elements_have_the_same_value():
+    def uniform(jobs: int = 2, size: int = 1, quota: int = 2) -> Machine:
+        m = counter(quota + size)
+        m.sort(Job, jobs)
+        m.constant("need", Job, size)
+        return m
+
+    assert "the same size for all" in words(prove(uniform))
+
+
+def test_a_crash_that_the_draws_meet_is_no_pass():
+    def named(jobs: int = 1, quota: int = 2) -> Machine:
+        m = counter(quota)
+        m.sort(Job, [1, 2][jobs - 1])
+        return m
+
+    proof = prove(named)
+    assert proof.outcome is Outcome.UNKNOWN
+    assert "IndexError" in words(proof)
+
+
+@pytest.mark.parametrize("last_line", ["within_quota: holds", "with 2 Job", "looking for"])
+def test_a_time_limit_in_further_sizes_or_draws_keeps_the_proof(monkeypatch, last_line):
+    def sized(jobs: int = 1, quota: int = 2) -> Machine:
+        m = counter(quota)
+        m.sort(Job, jobs)
+        return m
+
+    told = []
+    monkeypatch.setattr(Deadline, "spent", property(lambda _: 1000.0 * any(last_line in line for line in told)))
+    proof = prove(sized, time_limit=500, progress=told.append)
+    assert proof.seconds > 500
+    assert proof.outcome is Outcome.HOLDS
+
+
 def test_no_proof_is_one_for_any_size():
     lines, first = inspect.getsourcelines(counter)
     place = f"test_any_value.py:{first + [line.strip() for line in lines].index('then()')}"
@@ -411,6 +478,23 @@ def test_a_certificate_for_a_slipped_spec_is_refused(certificate, tmp_path, slip
     path.write_text(text.replace("Written by gangproof ", "Written by gangproof 0") if is_of_other_release else text)
     assert gangproof.verify_certificate(path, slipping(Slip.NONE)).exit_status == 0
     assert gangproof.verify_certificate(path, slipping(slip)).exit_status == 1
+
+
+def test_a_certificate_is_refused_if_some_values_lack_its_property(tmp_path):
+    def declaring(is_always_declared: bool):
+        def spec(quota: int = 2) -> Machine:
+            m = slipping(Slip.NONE)(quota)
+            if quota > 50 and not is_always_declared:
+                m.properties.clear()
+            return m
+
+        return spec
+
+    path = tmp_path / "counter.smt2"
+    assert prove(declaring(True), certificate=path).certified
+    path.write_text(path.read_text().replace("Written by gangproof ", "Written by gangproof 0"))
+    assert gangproof.verify_certificate(path, declaring(True)).exit_status == 0
+    assert gangproof.verify_certificate(path, declaring(False)).exit_status == 1
 
 
 @pytest.mark.parametrize(
