@@ -48,7 +48,7 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
 @click.option(
     "--draws",
     type=Count(0),
-    help="Also test this many drawn sets of sizes and values.  [default: up to 37, or 0 if you give a number of SPEC]",
+    help="Also test this many drawn sets of sizes and values.  [default: up to 56, or 0 if you give a number of SPEC]",
 )
 @click.option("--ignore", multiple=True, metavar="PROPERTY", help="Do not check this property of SPEC. Repeatable.")
 @single_option("--replay", metavar="FILE", help="Repeat a saved failure, or play a trace of `check` or `diff`.")

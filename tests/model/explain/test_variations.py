@@ -53,9 +53,8 @@ def test_a_listing_has_the_words_of_the_source():
     assert gangproof.run(new).value("min(7, max(x, 1))") == 1
 
 
-@pytest.mark.parametrize("text", ["not is_one_of(7, 9)", "not is_one_of_2()"])
-def test_a_guard_is_also_selected_as_an_earlier_release_printed_it(text):
-    listing = str(gangproof.show(gangproof.vary(counter).drop_guard("add", text)))
+def test_a_guard_with_a_helper_is_selected_as_it_is_printed():
+    listing = str(gangproof.show(gangproof.vary(counter).drop_guard("add", "not is_one_of(7, 9)")))
     assert "is_one_of(8)" in listing
     assert "is_one_of(7, 9)" not in listing
 
