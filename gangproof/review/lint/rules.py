@@ -29,7 +29,7 @@ from reference.manifests import LoadResult, Place, PlaceOf, System
 from reference.schedulers.domains import room_by_domain, together
 
 if TYPE_CHECKING:
-    from reference.schedulers.ray.cluster_files import RayNodes
+    from reference.schedulers.ray.node_types import RayNodes
 
 Places = Mapping[tuple[PlaceOf, str], Place]
 

@@ -20,7 +20,8 @@ from hypothesis import strategies as st
 from gangproof.cli import run
 from reference.errors import InputError
 from reference.manifests import ManifestError
-from reference.schedulers.ray.cluster_files import HEAD, read_files
+from reference.schedulers.ray.cluster_files import read_files
+from reference.schedulers.ray.kuberay import HEAD
 from reference.schedulers.ray.reply import reply_json
 from reference.schedulers.ray.request import NodeKind, SchedulingRequest
 from reference.schedulers.ray.scheduler import schedule
