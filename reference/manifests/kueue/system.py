@@ -51,11 +51,12 @@ def _waiting(collection: Contents) -> int:
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     from reference.manifests.assembly.queue_tree import without_use_of
     from reference.manifests.kubernetes.pod_groups import read_gangs
-    from reference.manifests.kueue.gangs import WorkloadReader
+    from reference.manifests.kueue.gangs import read_workloads
     from reference.manifests.kueue.queue_specs import stop_policy
     from reference.manifests.kueue.queues import read_kueue_queues
     from reference.manifests.kueue.refusals import note_refusals
     from reference.manifests.kueue.submitters import submitter_doubts
+    from reference.manifests.kueue.workloads import Workloads
 
     index, notices = builder.index, builder.notices
     config = installed_configuration(builder.collection)
@@ -84,12 +85,12 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         if pod not in managed:
             management.note_ignored(pod, builder.unenforced)
     settings = apply_claims(builder, managed, config, settings)
-    gangs = WorkloadReader(builder, queues, Flavors(settings), config)
-    gangs.read(units)
+    workloads = Workloads(builder, queues, Flavors(settings), config)
+    read_workloads(workloads, units)
     note_refusals(builder.collection, {pod for pod, unit in units.items() if unit is Unit.JOB}, config.release)
     notices.caveats.update(dict.fromkeys(submitter_doubts(builder)))
-    builder.settings = replace(builder.settings, kueue=replace(settings, workloads=gangs.workloads()))
-    nothing = {queues.queues.paths[name]: missing for name, missing in gangs.uncovered.items() if missing}
+    builder.settings = replace(builder.settings, kueue=replace(settings, workloads=workloads.by_name()))
+    nothing = {queues.queues.paths[name]: missing for name, missing in workloads.uncovered.items() if missing}
     for name, missing in sorted(nothing.items()):
         resources = ", ".join(sorted(map(resource_name, missing)))
         notices.add_general(f"queue {name} has no quota of {resources}: Workloads that request it are not admitted")

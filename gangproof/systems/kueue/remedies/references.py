@@ -20,8 +20,7 @@ from reference.cluster.amounts import exact, resource_name
 from reference.cluster.settings.kueue import ResourceFlavor
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import text_at
-from reference.manifests.kueue import GROUP
-from reference.manifests.kueue.gangs import PRIORITY_CLASS, WORKLOAD_CLASS
+from reference.manifests.kueue import GROUP, PRIORITY_CLASS, WORKLOAD_CLASS
 from reference.manifests.kueue.management import QUEUE_NAME
 
 _DEFAULT_QUEUE: Final = "default"
