@@ -86,6 +86,8 @@ class Contents:
         self.kubectl_context = ""
         """That of the same snapshot."""
         self.snapshot_times: dict[Document, int] = {}
+        self.times_with_nodes: list[int] = []
+        """The times of the snapshots that have nodes."""
         self._earlier_times: Times | None = None
         self.leftovers = Leftovers(Times(self.index, {}), self.notices)
         """What is overdue, once a cluster is read."""

@@ -1,4 +1,10 @@
-"""The requests to the API server that are still to be made for a gang. Only these can meet an admission policy."""
+"""The requests to the API server that are still to be made for a gang. Only these can meet an admission policy.
+
+We do not evaluate such a policy, but it need not put every gang in doubt. One that matches only the creation of pods
+cannot stop a gang whose pods all exist, although it may keep that gang from replacing one. So this module lists what
+the controllers and the scheduler have yet to ask for, each with what follows if it is refused. For a new Job under
+Kueue, that includes creating the Job, its Workload and its pods, resuming the Job, and binding the pods.
+"""
 
 from __future__ import annotations
 
@@ -246,7 +252,8 @@ def _has_ephemeral_volume(pods: Sequence[Pod]) -> bool:
 def _label_keys(value: object) -> Iterator[str]:
     """Yield the keys of the labels of an object and of all its templates."""
     if isinstance(value, dict):
-        if isinstance(labels := value.get("labels"), dict):
+        labels = value.get("labels")
+        if isinstance(labels, dict):
             yield from labels
         value = list(value.values())
     if isinstance(value, list):

@@ -1,4 +1,12 @@
-"""Chooses the scheduler that an input is about, and reads the cluster as that scheduler sees it."""
+"""Chooses the scheduler that an input is about, and reads the cluster as that scheduler sees it.
+
+Several schedulers may share a cluster, and an answer is about one. Each claims the pods that ask for it, and the one
+with the most waiting gangs is chosen, unless the user names another. With two waiting Volcano Jobs and a running
+Deployment, Volcano's package reads the gangs and queues, and the pods of the Deployment only count as load.
+
+What does not depend on the scheduler comes before and after that: the pods that controllers will create, and then the
+node pools, the budgets and the caveats that need all gangs.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +33,7 @@ from reference.manifests.assembly.unread import has_ended, unread_caveats
 from reference.manifests.autoscalers import read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.leftovers import Leftovers
-from reference.manifests.core.objects import CORE, is_stored
+from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.releases import running_tag
 from reference.manifests.core.templates import text_at
@@ -53,6 +61,7 @@ QUEUE_SYSTEMS: Final = (KUEUE, YUNIKORN, VOLCANO, KAI, KUBERNETES)
 """In the order in which they claim pods. Kueue admits a workload before any scheduler sees it."""
 
 _MAX_SKIPPED: Final = 30
+"""Each unreadable live object costs another pass over the input, so one more is an error."""
 _ONE_NAMESPACE: Final = Caveat(
     "missing pods",
     "the input has real nodes but no system pods, so the nodes may have less room than it shows; "
@@ -60,6 +69,7 @@ _ONE_NAMESPACE: Final = Caveat(
     effects=Effect.HIDES_USAGE,
 )
 _Claims = Mapping[QueueSystem | None, Sequence[Pod]]
+"""The pods that ask for each scheduler. None has those that ask for no scheduler in particular."""
 
 
 def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
@@ -77,25 +87,34 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
             culprit = collection.index.object_at(error)
             is_template = isinstance(error, VariableError) and error.file not in collection.named_files
             # Without its configuration, the answer would be about another scheduler.
-            if (
-                culprit is None
-                or not (is_template or is_stored(culprit.field))
-                or culprit.kind in ("ConfigMap", "Node")
-            ):
+            if culprit is None or culprit.kind in ("ConfigMap", "Node"):
                 raise
-            skipped += not is_template
+            if not is_template and not is_stored(culprit.field):
+                raise
+            if not is_template:
+                skipped += 1
             collection.notices.restore(saved)
-            collection.index.remove(culprit)
-            field, what = culprit.field, f"{culprit.kind} {culprit.display_name}"
-            is_bound = field.peek("spec", "nodeName") and field.peek("status", "phase") not in ("Succeeded", "Failed")
-            is_in_use = bool(is_bound or field.peek("status", "admission"))
-            is_work = culprit.kind in ("Pod", "PodGroup", "Workload") or culprit.kind.endswith("Job")
-            may_wait = is_work and not (is_template or is_bound or has_ended(culprit))
-            text = collection.notices.skipped(
-                field, what, error, kind=culprit.kind, is_in_use=is_in_use, waiting=None if may_wait else ()
-            )
-            collection.unreadable[culprit.name] = collection.unreadable[culprit.display_name] = text
+            _skip(collection, culprit, error, is_template=is_template)
     return _read_cluster(collection, system)
+
+
+def _skip(collection: Contents, culprit: Object, error: ManifestError, *, is_template: bool) -> None:
+    """Remove an unreadable object, and report what it may hold or wait for."""
+    collection.index.remove(culprit)
+    field = culprit.field
+    is_bound = field.peek("spec", "nodeName") and field.peek("status", "phase") not in ("Succeeded", "Failed")
+    is_work = culprit.kind in ("Pod", "PodGroup", "Workload") or culprit.kind.endswith("Job")
+    may_wait = is_work and not (is_template or is_bound or has_ended(culprit))
+    text = collection.notices.skipped(
+        field,
+        f"{culprit.kind} {culprit.display_name}",
+        error,
+        kind=culprit.kind,
+        is_in_use=bool(is_bound or field.peek("status", "admission")),
+        waiting=None if may_wait else (),
+    )
+    collection.unreadable[culprit.name] = text
+    collection.unreadable[culprit.display_name] = text
 
 
 def _read_cluster(collection: Contents, system: System | None) -> Cluster:
@@ -106,38 +125,50 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
     link_peers(collection, pods, default_spread_keys(collection))
     collection.leftovers = Leftovers(collection.times, collection.notices)
     collection.leftovers.find(pods)
+
     # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
-    named = next((each for each in QUEUE_SYSTEMS if each.system is system), KUBERNETES) if system else None
+    named = next((known for known in QUEUE_SYSTEMS if known.system is system), KUBERNETES) if system else None
     claims = _pods_by_scheduler(collection, pods, named)
     detected = named or _choose_scheduler(collection, claims)
     chosen = detected or YUNIKORN
     _check_scheduler_names(collection, pods, [] if chosen in (KUEUE, KUBERNETES) else claims[chosen])
+
     builder = ClusterBuilder(collection, pods)
     builder.system = detected.system.value if detected else ""
     if chosen is KUEUE:
         add_stand_ins(builder)
     claimed_objects = Claims(builder)
-    builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
+    builder.finished = {(job.source.namespace, job.source.kind, job.name) for job in workloads if job.finished}
     _read_namespace_weights(builder)
     note_executor_quota(builder)
+
     own = {*claims[chosen], *filter(chosen.adopts(collection), claims[None])}
     if chosen is KUEUE:
         own.update(claims[KUBERNETES])
     chosen.read(builder, [pod for pod in pods if pod in own])
     _add_held_without_pods(builder, workloads)
+    foreign = _foreign_pods(builder, chosen, claims, own)
+    if system is not None:
+        builder.system = system.value
+    return _finish_cluster(builder, claimed_objects, foreign)
+
+
+def _foreign_pods(builder: ClusterBuilder, chosen: QueueSystem, claims: _Claims, own: set[Pod]) -> ForeignPods:
+    """Return the pods that the chosen scheduler does not place: those of the others, and later ones of DaemonSets."""
+    collection = builder.collection
     foreign = ForeignPods(builder, placeholders_of)
     for other, claimed in claims.items():
         if other is not chosen:
             active = [pod for pod in claimed if pod.is_active and pod not in own]
             foreign.add(active, is_kube_scheduler=other in (None, KUBERNETES))
             _note_other_scheduler(builder, chosen, other, active)
-    if later := [pod for pod in collection.daemon_pods if pod.may_come_later]:
-        is_claimed, is_adopted = chosen.claims(collection), chosen.adopts(collection)
+    later = [pod for pod in collection.daemon_pods if pod.may_come_later]
+    if later:
+        is_claimed = chosen.claims(collection)
+        is_adopted = chosen.adopts(collection)
         for pod in later:
             foreign.add_later(pod, may_join_queue=is_claimed(pod) or (chosen is YUNIKORN and is_adopted(pod)))
-    if system is not None:
-        builder.system = system.value
-    return _finish_cluster(builder, claimed_objects, foreign)
+    return foreign
 
 
 def _read_namespace_weights(builder: ClusterBuilder) -> None:
@@ -145,15 +176,20 @@ def _read_namespace_weights(builder: ClusterBuilder) -> None:
     for quota in builder.index.of(CORE, "ResourceQuota"):
         from reference.manifests.volcano.queues import namespace_weight
 
-        if (weight := namespace_weight(quota.field, builder.notices)) is not None:
+        weight = namespace_weight(quota.field, builder.notices)
+        if weight is not None:
             builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
 
 
 def _add_held_without_pods(builder: ClusterBuilder, workloads: Sequence[Workload]) -> None:
     """A workload whose pods are unknown, such as one with a missing runtime, is still a gang with a cause."""
-    for each in workloads:
-        if each.hold is not None and not each.pod_sets and not any(pod.workload is each for pod in builder.pods):
-            builder.add(each.source, Application(each.full_name, "", ()), [], [], hold=each.hold)
+    for workload in workloads:
+        if (
+            workload.hold is not None
+            and not workload.pod_sets
+            and not any(pod.workload is workload for pod in builder.pods)
+        ):
+            builder.add(workload.source, Application(workload.full_name, "", ()), [], [], hold=workload.hold)
 
 
 def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: ForeignPods) -> Cluster:
@@ -168,8 +204,9 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
     if why := _unknown_configuration(builder):
         for caveat in configuration_caveats(cluster, why):
             notices.general_caveat(caveat)
-    elif cluster.settings.yunikorn and (why := builder.collection.unknown_admission):
-        notices.caveats.update(dict.fromkeys(handover_caveats(builder.collection.members, why)))
+    elif cluster.settings.yunikorn and builder.collection.unknown_admission:
+        handovers = handover_caveats(builder.collection.members, builder.collection.unknown_admission)
+        notices.caveats.update(dict.fromkeys(handovers))
     note_named_nodes(cluster, builder.collection.members, notices)
     for caveat in claimed_objects.caveats(cluster):
         notices.general_caveat(caveat)
@@ -184,16 +221,18 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
         cluster,
         node_pools=node_pools,
         has_unapplied_manifests=has_manifests,
-        caveats=notices.caveats_for([each.definition for each in cluster.statuses]),
+        caveats=notices.caveats_for([status.definition for status in cluster.statuses]),
         unread_work=tuple(sorted(notices.unread_work)),
-        ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),
+        ownerships=tuple(sorted(builder.ownerships, key=lambda status: status.gang)),
     )
 
 
 def _unknown_configuration(builder: ClusterBuilder) -> str:
     """Return where the scheduler's configuration is, unless a state dump or ``config=FILE`` has supplied it."""
     collection = builder.collection
-    is_supplied = any(each.system.value == builder.system and each.is_configured(collection) for each in QUEUE_SYSTEMS)
+    is_supplied = any(
+        system.system.value == builder.system and system.is_configured(collection) for system in QUEUE_SYSTEMS
+    )
     return "" if is_supplied else collection.unknown_configurations.get(builder.system, "")
 
 
@@ -208,7 +247,7 @@ def _on_known_nodes(collection: Contents) -> list[Pod]:
     mark_tainted(pods, collection.nodes, collection.notices)
     # A node with a real kubelet always runs system pods.
     namespaces = {pod.namespace for pod in pods if pod.is_bound}
-    boots = (text_at(each, "status", "nodeInfo", "bootID") for each in collection.node_fields.values())
+    boots = (text_at(obj, "status", "nodeInfo", "bootID") for obj in collection.node_fields.values())
     if any(boots) and len(namespaces) < 2 and "kube-system" not in namespaces:
         collection.notices.general_caveat(_ONE_NAMESPACE)
     if collection.daemon_sets:
@@ -222,7 +261,8 @@ def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: S
     unknown -= {pod.scheduler for pod in pods if pod.scheduler in unknown and (pod.node or pod.message)}
     stems = {name.removesuffix("-scheduler"): name for name in SCHEDULER_NAMES}
     for name in sorted(unknown):
-        stem, own = name.removesuffix("-scheduler"), [pod for pod in pods if pod.scheduler == name and pod.is_waiting]
+        stem = name.removesuffix("-scheduler")
+        own = [pod for pod in pods if pod.scheduler == name and pod.is_waiting]
         close = difflib.get_close_matches(stem, stems, 1, 0.8)  # float: a similarity of names
         is_default = name in ("default", "kube-scheduler")
         close = ["default"] if is_default else close
@@ -237,12 +277,12 @@ def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: S
 
 def _pods_by_scheduler(collection: Contents, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
     """Sort pods by the scheduler that they ask for."""
-    order = sorted(QUEUE_SYSTEMS, key=lambda each: each is not first)
-    claims: dict[QueueSystem | None, list[Pod]] = {each: [] for each in (*order, None)}
-    tests = [(each.claims(collection), claims[each]) for each in order]
+    order = sorted(QUEUE_SYSTEMS, key=lambda system: system is not first)
+    claims: dict[QueueSystem | None, list[Pod]] = {system: [] for system in (*order, None)}
+    tests = [(system.claims(collection), claims[system]) for system in order]
     for pod in pods:
-        for test, own in tests:
-            if test(pod):
+        for is_claimed, own in tests:
+            if is_claimed(pod):
                 own.append(pod)
                 break
         else:
@@ -254,14 +294,14 @@ def _choose_scheduler(collection: Contents, claims: _Claims) -> QueueSystem | No
     """Prefer waiting gangs, then running gangs, then plain pods that wait, then an idle installation."""
     plain = [pod for pod in claims[None] if pod.is_waiting]
 
-    def rank(each: QueueSystem) -> tuple[int, ...]:
-        waiting = len(by_workload(pod for pod in claims[each] if pod.is_waiting))
-        installed = each.is_configured(collection) or any(collection.index.of(*kind) for kind in each.kinds)
-        installed |= each.system.value in collection.unknown_configurations
-        adopts = (installed or each is KUBERNETES) and any(map(each.adopts(collection), plain))
-        return max(waiting, each.waiting(collection)), len(claims[each]), adopts, installed
+    def rank(system: QueueSystem) -> tuple[int, ...]:
+        waiting = len(by_workload(pod for pod in claims[system] if pod.is_waiting))
+        installed = system.is_configured(collection) or any(collection.index.of(*kind) for kind in system.kinds)
+        installed |= system.system.value in collection.unknown_configurations
+        adopts = (installed or system is KUBERNETES) and any(map(system.adopts(collection), plain))
+        return max(waiting, system.waiting(collection)), len(claims[system]), adopts, installed
 
-    ranks = {each: rank(each) for each in QUEUE_SYSTEMS}
+    ranks = {system: rank(system) for system in QUEUE_SYSTEMS}
     best = max(ranks, key=ranks.__getitem__)
     if any(ranks[best]):
         # The model of Kueue includes kube-scheduler, so it answers for the waiting gangs of both.

@@ -12,7 +12,7 @@ import msgspec
 from gangproof.output.answer import Answer
 from gangproof.output.document import Block, Table
 from gangproof.review.snapshots.anonymize import anonymize
-from reference.manifests.collect import CONTEXT, NOT_COLLECTED, TAKEN_AT, WITH_SERVICES
+from reference.manifests.list_metadata import CONTEXT, NOT_COLLECTED, TAKEN_AT, WITH_SERVICES
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,10 @@
-"""Builds a ``Cluster`` from the gangs that a queue system reads. The state of every gang is decided here."""
+"""Builds a ``Cluster`` from the gangs that a queue system reads. The state of every gang is decided here.
+
+Each scheduler groups pods in its own way, but what follows from a group is the same for all. Its reader passes the pods
+to ``add``, sorted into parts, each of which becomes a task group. Suppose a gang needs 4 workers, of which 1 is bound
+and 3 wait. It is then partly placed, its bound pod is charged to its queue, and a remainder of 3 is left to place. If
+the 3 are gated, nothing is left to place, and the gang has a hold: the reason why no scheduler can act on it.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +15,6 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
-    NOBODY,
     Application,
     Caveat,
     Cluster,
@@ -18,6 +23,7 @@ from reference.cluster import (
     Effect,
     GangState,
     GangStatus,
+    Node,
     Queue,
     QueueTree,
     Reason,
@@ -29,30 +35,27 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.controller import Needs, ResourceQuota
-from reference.cluster.gang import with_one_pod
-from reference.cluster.node import interned
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
+from reference.manifests.assembly.bound_pods import BoundPods
 from reference.manifests.assembly.census import Census
 from reference.manifests.assembly.census import short_of_pods as short_of_pods
-from reference.manifests.assembly.controllers import gang_controller, role_controller
+from reference.manifests.assembly.controllers import gang_controller
 from reference.manifests.assembly.expected import expected_gangs
 from reference.manifests.assembly.gang_caveats import note_added_pods, note_caveats, note_last_pods
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, unset_minimum, weight_of
-from reference.manifests.assembly.origins import Origins, gang_origin, local_data
+from reference.manifests.assembly.origins import gang_origin
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.assembly.unenforced import Unenforced
 from reference.manifests.assembly.unread import waiting_pods
 from reference.manifests.core.absence import doubted
 from reference.manifests.core.amounts import largest
-from reference.manifests.core.claimed import both
-from reference.manifests.core.constraints import NODE_NAME, on_node, with_name_label
-from reference.manifests.core.objects import Object, is_stored, timestamp
+from reference.manifests.core.constraints import NODE_NAME, with_name_label
+from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.releases import Version, running_tag, version_of
 from reference.manifests.core.shapes import Shapes
-from reference.manifests.core.templates import text_at
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
 
@@ -61,15 +64,20 @@ if TYPE_CHECKING:
 
 DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
+"""The most pods of one template that become a gang each. Kubernetes supports 150,000 pods in a whole cluster."""
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
 
 @dataclass(slots=True, unsafe_hash=True)
 class _Entry:
+    """A gang that has been added."""
+
     created: int | None
     number: int
+    """The position of its object in reading order."""
     status: GangStatus
     left: Application | None
+    """The part that a scheduler can place now."""
 
 
 class ClusterBuilder:
@@ -79,7 +87,9 @@ class ClusterBuilder:
     """
 
     def __init__(self, collection: Contents, pods: Sequence[Pod]) -> None:
-        self.collection, self.index, self.notices = collection, collection.index, collection.notices
+        self.collection = collection
+        self.index = collection.index
+        self.notices = collection.notices
         self.pods = pods
         """All pods of the input, whichever scheduler they belong to."""
         classes = (("scheduling.k8s.io", "PriorityClass"), ("kueue.x-k8s.io", "WorkloadPriorityClass"))
@@ -109,7 +119,7 @@ class ClusterBuilder:
         self.stand_ins: dict[tuple[str, str], Pod] = {}
         """By gang and pod set, pods that are not in the input and whose claims count."""
         self.unenforced = Unenforced()
-        self._origins = Origins(pods, self.index)
+        self._bound_pods = BoundPods(pods, self.index, self.shapes, self.priorities)
         self._entries: dict[str, _Entry] = {}
 
     def add(
@@ -136,12 +146,15 @@ class ClusterBuilder:
         still counts after its workload has finished. Without ``counts_succeeded``, the waiting pods must reach the
         minimum again, however many have succeeded. ``lifetime`` is by default that of the pods.
         """
-        field, kind = _field(source), _kind(source)
+        field = _field(source)
         if isinstance(header.queue, Reason):
-            hold, header = header.queue, replace(header, queue="")
+            hold = header.queue
+            header = replace(header, queue="")
         gang = self._define(source, header, parts, pods, minimum)
-        if (names := ownership(gang.name, source, pods)).owner or names.others:
-            self.ownerships.append(names)
+        owners = ownership(gang.name, source, pods)
+        if owners.owner or owners.others:
+            self.ownerships.append(owners)
+
         least = max(required_pods(gang), minimum or 0)
         census = Census(parts, pods, least, counts_succeeded)
         is_unused = not (pods or census.size or outlives_owner)
@@ -152,8 +165,10 @@ class ClusterBuilder:
             state, hold = census.state(hold)
             if state in (GangState.WAITING, GangState.PARTLY_PLACED) and hold is None:
                 left, hold = self._placeable_part(gang, parts, pods, census.placed)
+
         if state not in (GangState.RUNNING, GangState.FINISHED):
-            message = message or next((text for pod in census.unbound if (text := pod.message)), "")
+            messages = (pod.message for pod in census.unbound)
+            message = message or next(filter(None, messages), "")
         hold = self._report_dangling(field, gang.name, hold, message)
         if state is GangState.RUNNING:
             hold = None
@@ -162,24 +177,23 @@ class ClusterBuilder:
             note_caveats(self.index, source, gang.name, parts, pods)
         if state is not GangState.FINISHED and not counts_succeeded:
             note_last_pods(self.notices, field, gang.name, pods, least)
+
         self._mark_losses(gang, state, census)
         lifetime = lifetime or self._gang_lifetime(gang.name, pods, census.bound)
         if gang.queue and census.bound:
             self._run_members(gang, parts, census.bound)
-        controller = gang_controller(parts, pods)
-        unset = unset_minimum(pods[0].workload, least) if pods else ""
         status = GangStatus(
-            gang,
-            state,
-            least,
-            census.succeeded,
-            hold,
-            holds_quota,
-            kind,
-            message,
-            lifetime,
-            controller,
-            unset_minimum=unset,
+            definition=gang,
+            state=state,
+            minimum=least,
+            succeeded=census.succeeded,
+            hold=hold,
+            holds_quota=holds_quota,
+            kind=_kind(source),
+            message=message,
+            lifetime=lifetime,
+            controller=gang_controller(parts, pods),
+            unset_minimum=unset_minimum(pods[0].workload, least) if pods else "",
             origin=gang_origin(source, pods) if left else None,
         )
         self.parts[gang.name] = parts
@@ -190,8 +204,8 @@ class ClusterBuilder:
     def add_singly(self, pod: Pod, header: Application) -> None:
         """Add a waiting pod as a gang of one. A template gives one gang for each of its replicas."""
         part = Part("pod", 1, 1, self.shapes.of(pod))
-        for i, one in enumerate(replicas(pod)):
-            named = replace(header, name=f"{header.name}-{i}") if pod.count > 1 else header
+        for number, one in enumerate(replicas(pod)):
+            named = replace(header, name=f"{header.name}-{number}") if pod.count > 1 else header
             self.add(one, named, [replace(part, pods=(one,))], [one])
 
     def record(
@@ -208,12 +222,12 @@ class ClusterBuilder:
 
     def has_waiting_gangs(self) -> bool:
         """Return whether a scheduler has anything to place."""
-        return any(each.left for each in self._entries.values())
+        return any(entry.left for entry in self._entries.values())
 
     def run(self, pod: Pod, queue: str, gang: Application | None = None, group: str = "") -> None:
         """Charge a bound pod to ``queue``."""
         if pod.node in self.nodes:
-            self.running[pod.full_name] = self._running_pod(pod, queue, gang, group)
+            self.running[pod.full_name] = self._bound_pods.read(pod, self.nodes[pod.node], queue, gang, group)
 
     @contextlib.contextmanager
     def isolated(self, source: Object | Pod, name: str, pods: Sequence[Pod] = ()) -> Iterator[None]:
@@ -246,35 +260,32 @@ class ClusterBuilder:
     def cluster(self, budgets: tuple[DisruptionBudget, ...] = ()) -> Cluster:
         """Return the snapshot. Gangs are numbered by creation time, then in reading order."""
         entries = sorted(self._entries.values(), key=self._submission_order)
-        undated = [each.created is None for each in entries if each.left]
+        undated = [entry.created is None for entry in entries if entry.left]
         if any(undated) and not all(undated):
             self.notices.add_general(
                 f"{sum(undated)} of {len(undated)} applications have no creationTimestamp: they count as "
                 "submitted after the others, in file order"
             )
-        statuses, applications = list[GangStatus](), list[Application]()
-        for rank, each in enumerate(entries):
-            gang = replace(each.status.definition, submitted=rank)
-            statuses.append(replace(each.status, definition=gang))
-            if each.left is not None:
-                applications.append(gang if each.left is each.status.definition else replace(each.left, submitted=rank))
-        foreign = tuple(self._foreign_pods())
-        load: dict[str, list[Resources]] = {}
-        for pod in foreign:
-            load.setdefault(pod.node, []).append(pod.resources)
-        # A node from a REST dump already counts its foreign pods.
-        nodes = [replace(n, occupied=largest(n.occupied, total(load.get(name, ())))) for name, n in self.nodes.items()]
+        statuses: list[GangStatus] = []
+        applications: list[Application] = []
+        for position, entry in enumerate(entries):
+            gang = replace(entry.status.definition, submitted=position)
+            statuses.append(replace(entry.status, definition=gang))
+            if entry.left is entry.status.definition:
+                applications.append(gang)
+            elif entry.left is not None:
+                applications.append(replace(entry.left, submitted=position))
+
+        foreign = tuple(self._bound_pods.foreign(self.nodes, queued=self.running))
+        nodes = self._nodes_under(foreign)
         expected = expected_gangs(self.pods, self.shapes, self.running, self.priorities, self.notices)
-        groups = (group for gang in (*(each.definition for each in statuses), *expected) for group in gang.task_groups)
-        rules = [pod.constraints for pod in (*foreign, *self.running.values())] + [each.constraints for each in groups]
-        by_node = (term.topology_key for pod in (*self.pods, *self.stand_ins.values()) for term in pod.claimed.affinity)
-        if any(map(_selects_by_name, set(rules))) or NODE_NAME in by_node:
+        if self._selects_nodes_by_name([*(status.definition for status in statuses), *expected], foreign):
             nodes = [with_name_label(node) for node in nodes]
         return Cluster(
-            tuple(nodes),
-            self.queues,
-            tuple(applications),
-            tuple(self.running.values()),
+            nodes=tuple(nodes),
+            queues=self.queues,
+            applications=tuple(applications),
+            running=tuple(self.running.values()),
             topologies=self.topologies,
             node_sort_policy=self.node_sort_policy,
             namespace_weights=tuple(sorted(self.namespace_weights.items())),
@@ -285,11 +296,30 @@ class ClusterBuilder:
             caveats=tuple(sorted(self.notices.caveats)),
             system=self.system,
             resource_quotas=self.resource_quotas,
-            quota_namespaces=tuple(sorted({each.namespace for each in self.index.of("", "ResourceQuota")})),
+            quota_namespaces=tuple(sorted({quota.namespace for quota in self.index.of("", "ResourceQuota")})),
             taken_at=self.collection.taken_at,
             expected=expected,
             kubectl_context=self.collection.kubectl_context,
         )
+
+    def _nodes_under(self, foreign: Sequence[RunningPod]) -> list[Node]:
+        """Return the nodes with the load of the foreign pods. A node from a REST dump counts that load already."""
+        load: dict[str, list[Resources]] = {}
+        for pod in foreign:
+            load.setdefault(pod.node, []).append(pod.resources)
+        return [
+            replace(node, occupied=largest(node.occupied, total(load.get(name, ()))))
+            for name, node in self.nodes.items()
+        ]
+
+    def _selects_nodes_by_name(self, gangs: Sequence[Application], foreign: Sequence[RunningPod]) -> bool:
+        """Only then do nodes get their name as a label, which makes equal nodes differ for every search."""
+        rules = {pod.constraints for pod in (*foreign, *self.running.values())}
+        rules.update(group.constraints for gang in gangs for group in gang.task_groups)
+        if any(map(_selects_by_name, rules)):
+            return True
+        pods = (*self.pods, *self.stand_ins.values())
+        return any(term.topology_key == NODE_NAME for pod in pods for term in pod.claimed.affinity)
 
     def _is_left_over(self, group: Object | Pod, minimum: int | None) -> bool:
         """Return whether a group without pods expects none."""
@@ -316,19 +346,19 @@ class ClusterBuilder:
         groups, min_members = task_groups(parts, minimum, header.composites)
         own = {part.name: part.shape.priority for part in parts if part.shape.priority not in (None, header.priority)}
         if own:
-            groups = tuple(replace(each, priority=own[each.name]) if each.name in own else each for each in groups)
+            groups = tuple(replace(group, priority=own.get(group.name, group.priority)) for group in groups)
         stated = source.annotations().first(WEIGHT) if isinstance(source, Object) else source.annotation(WEIGHT)
+        of_pods = [pod.annotations.first(WEIGHT) for pod in pods if WEIGHT in pod.annotations.raw]
+        waiting = (pod for pod in pods if pod.is_waiting)
         return replace(
             header,
             name=self._unique_name(header.name, _kind(source)),
             task_groups=groups,
             min_members=min_members,
-            weight=weight_of(
-                [stated, *(pod.annotations.first(WEIGHT) for pod in pods if WEIGHT in pod.annotations.raw)]
-            ),
+            weight=weight_of([stated, *of_pods]),
             namespace=source.namespace,
             created=source.created or 0,
-            can_preempt=header.can_preempt and all(self.priorities.can_preempt(p.spec) for p in pods if p.is_waiting),
+            can_preempt=header.can_preempt and all(self.priorities.can_preempt(pod.spec) for pod in waiting),
         )
 
     def _placeable_part(
@@ -355,8 +385,8 @@ class ClusterBuilder:
         """Report a hold for a missing object. If the object exists but cannot be read, return that reason instead."""
         if hold is not None and hold.code in _DANGLING:
             missing = str(hold.details.get("queue") or hold.details.get("name"))
-            if (why := self.collection.unreadable.get(missing)) is not None:
-                return Reason(why, ReasonCode.UNSUPPORTED)
+            if missing in self.collection.unreadable:
+                return Reason(self.collection.unreadable[missing], ReasonCode.UNSUPPORTED)
             if kind := self._missing_kind(hold):
                 hold = doubted(hold, kind, self.index, gang=field, message=message)
             self.notices.finding(field, f"gang {gang}: {hold}", hold)
@@ -372,7 +402,8 @@ class ClusterBuilder:
     def _mark_losses(self, gang: Application, state: GangState, census: Census) -> None:
         """Mark the bound pods of a gang that is losing pods, by termination or by a taint."""
         is_failing = state is GangState.RUNNING and census.is_losing_pods
-        if census.pods[1:] and (evicted := next((pod for pod in census.bound if pod.evicting_taint), None)):
+        evicted = next((pod for pod in census.bound if pod.evicting_taint), None)
+        if evicted and len(census.pods) > 1:
             text = f"pod {evicted.full_name} is evicted if node {evicted.node} keeps the taint {evicted.evicting_taint}"
             self.notices.caveat(evicted.source, Caveat("tolerationSeconds", text, effects=Effect.EVICTS))
             is_failing = is_failing or census.minimum > 1
@@ -382,9 +413,7 @@ class ClusterBuilder:
 
     def _gang_lifetime(self, gang: str, pods: Sequence[Pod], bound: Sequence[Pod]) -> Lifetime:
         """Return whether the gang ends. A failing container makes that uncertain for all its pods."""
-        first = next(
-            (pod for pod in pods if not (pod.is_terminating and (pod.is_on_lost_node or pod.is_left_over))), None
-        )
+        first = next((pod for pod in pods if not _is_stuck_terminating(pod)), None)
         lifetime = first.lifetime if first else Lifetime.UNKNOWN
         broken = next((pod for pod in bound if not pod.is_terminating and pod.failure), None)
         if broken is None or lifetime is Lifetime.SERVICE:
@@ -400,73 +429,9 @@ class ClusterBuilder:
         for pod in bound:
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
 
-    def _foreign_pods(self) -> Iterator[RunningPod]:
-        for pod in self.pods:
-            if pod.is_bound and pod.node in self.nodes and pod.full_name not in self.running:
-                try:
-                    yield self._running_pod(pod, "", None, "")
-                except ManifestError as error:
-                    if not is_stored(pod.source):
-                        raise
-                    self.shapes.drop_rules(pod)
-                    text = f"the placement rules of pod {pod.full_name} are ignored: {error.cause}"
-                    self.notices.caveat(pod.source, Caveat("unreadable object", text, effects=Effect.HIDES_USAGE))
-                    yield self._running_pod(pod, "", None, "")
 
-    def _running_pod(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:
-        shape, status = self.shapes.of(pod), pod.source.get("status")
-        inherited = gang.priority if gang else self.priorities.default
-        return RunningPod(
-            pod.full_name,
-            pod.node,
-            queue,
-            with_one_pod(shape.request),
-            gang.name if gang else "",
-            group,
-            inherited if shape.priority is None else shape.priority,
-            shape.neighbours,
-            pod.namespace,
-            self._constraints_if_moved(pod, shape.constraints, gang),
-            gang.user if gang else NOBODY,
-            is_terminating=pod.is_terminating,
-            created=pod.created or 0,
-            started=(timestamp(status.get("startTime")) if status else None) or 0,
-            priority_class=text_at(pod.spec, "priorityClassName"),
-            lifetime=self._lifetime(pod),
-            is_pinned=pod.is_daemon or bool(local_data(pod)),
-            is_bare=pod.is_bare,
-            controller=role_controller(pod.workload.controller, pod.role) if pod.workload and not group else None,
-            origin=self._origins.of(pod),
-            uid=str(pod.source.peek("metadata", "uid") or ""),
-            refusal=self._origins.refusal(pod),
-        )
-
-    def _constraints_if_moved(self, pod: Pod, stated: Constraints, gang: Application | None) -> Constraints:
-        """A bound pod must stay where its volumes are, and in the domains that its gang requires."""
-        constraints = stated
-        if pod.claimed.terms:
-            constraints = replace(constraints, affinity_terms=both(constraints.affinity_terms, pod.claimed.terms))
-        if pod.is_daemon:  # its replacement is for the same node
-            constraints = replace(constraints, affinity_terms=on_node(pod.node))
-        if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
-            domain = {pair for pair in self.nodes[pod.node].labels.items() if pair[0] in keys}
-            constraints = replace(constraints, node_selector=tuple(sorted({*constraints.node_selector, *domain})))
-        return stated if constraints is stated else interned(constraints)
-
-    def _lifetime(self, pod: Pod) -> Lifetime:
-        """A terminating pod ends, unless something keeps it or its room."""
-        if not pod.is_terminating:
-            return pod.lifetime
-        may_stay = pod.is_left_over or pod.is_on_lost_node or self._awaits_successor(pod)
-        return Lifetime.UNCERTAIN if may_stay else Lifetime.BATCH
-
-    def _awaits_successor(self, pod: Pod) -> bool:
-        """A DaemonSet's next pod takes the room of a terminating one, unless that node no longer qualifies."""
-        return pod.is_daemon and (pod.namespace, pod.owners[0], pod.node) not in self._daemons
-
-    @functools.cached_property
-    def _daemons(self) -> set[tuple[str, tuple[str, str], str]]:
-        return {(p.namespace, p.owners[0], p.node) for p in self.pods if p.is_daemon and not p.is_terminating}
+def _is_stuck_terminating(pod: Pod) -> bool:
+    return pod.is_terminating and (pod.is_on_lost_node or pod.is_left_over)
 
 
 def _needs_any_pod(gang: Application, pods: Sequence[Pod]) -> bool:

@@ -1,6 +1,8 @@
 """Reads the rules between pods: affinity, anti-affinity, topology spread and host ports.
 
-A pod's namespace is stored as one more label, so that one selector can express both.
+A rule selects other pods by their labels and their namespaces. A pod's namespace is stored as one more label, so that
+one selector can express both: in the namespace ``ml``, ``matchLabels: {app: db}`` becomes "app in (db), and namespace
+in (ml)".
 """
 
 from __future__ import annotations
@@ -28,6 +30,7 @@ Namespaces = Mapping[str, Mapping[str, str]]
 
 _KEY_LISTS: Final = {"matchLabelKeys": Operator.IN, "mismatchLabelKeys": Operator.NOT_IN}
 _NOBODY: Final = Requirement(NAMESPACE, Operator.IN, ())
+"""No pod meets this."""
 
 
 def read_neighbours(
@@ -38,37 +41,53 @@ def read_neighbours(
     if not members:
         return InterPodConstraints(tuple(sorted(own.items())))
     known = namespaces or {namespace: {NAMESPACE_NAME: namespace}}
-    affinity, spread = members.get("affinity"), members.get("topologySpreadConstraints")
-    required: dict[int, list[PodAffinityTerm]] = {1: [], -1: []}
-    preferred: list[tuple[int, PodAffinityTerm]] = []
-    for key, sign in (("podAffinity", 1), ("podAntiAffinity", -1)):
-        if affinity is None or (rules := affinity.get(key)) is None:
-            continue
-        for each in rules.list_of("requiredDuringSchedulingIgnoredDuringExecution"):
-            required[sign].append(_term(each, own, known))
-        for each in rules.list_of("preferredDuringSchedulingIgnoredDuringExecution"):
-            preferred.append((sign * read_weight(each), _term(each.need("podAffinityTerm", "a term"), own, known)))
-    hard, soft = list[SpreadConstraint](), list[SpreadConstraint]()
-    if spread:
-        for each in spread.elements():
-            is_soft = each.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway"
-            (soft if is_soft else hard).append(_spread(each, own))
+    near, preferred_near = _affinity_terms(members.get("affinity"), "podAffinity", own, known)
+    apart, preferred_apart = _affinity_terms(members.get("affinity"), "podAntiAffinity", own, known)
+    required_spread: list[SpreadConstraint] = []
+    preferred_spread: list[SpreadConstraint] = []
+    spread = members.get("topologySpreadConstraints")
+    for constraint in spread.elements() if spread else ():
+        if constraint.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway":
+            preferred_spread.append(_spread(constraint, own))
+        else:
+            required_spread.append(_spread(constraint, own))
     return InterPodConstraints(
-        tuple(sorted(own.items())),
-        tuple(required[1]),
-        tuple(required[-1]),
-        tuple(hard),
-        preferred=tuple(preferred),
-        preferred_spread=tuple(soft),
+        labels=tuple(sorted(own.items())),
+        affinity=tuple(near),
+        anti_affinity=tuple(apart),
+        spread=tuple(required_spread),
+        preferred=(*preferred_near, *((-weight, term) for weight, term in preferred_apart)),
+        preferred_spread=tuple(preferred_spread),
     )
+
+
+def _affinity_terms(
+    affinity: Field | None, key: str, own: Mapping[str, str], namespaces: Namespaces
+) -> tuple[list[PodAffinityTerm], list[tuple[int, PodAffinityTerm]]]:
+    """Return the required terms under ``key``, and the preferred ones with their weights."""
+    rules = affinity.get(key) if affinity else None
+    if rules is None:
+        return [], []
+    required = [
+        _term(term, own, namespaces) for term in rules.list_of("requiredDuringSchedulingIgnoredDuringExecution")
+    ]
+    preferred = [
+        (read_weight(weighted), _term(weighted.need("podAffinityTerm", "a term"), own, namespaces))
+        for weighted in rules.list_of("preferredDuringSchedulingIgnoredDuringExecution")
+    ]
+    return required, preferred
 
 
 def read_host_ports(spec: Field) -> tuple[HostPort, ...]:
     """Return the ports that a pod's containers and sidecars take on their node."""
     on_host = spec.optional("hostNetwork", Field.boolean, False)
-    sidecars = [each for each in spec.list_of("initContainers") if each.mapping().get("restartPolicy") == "Always"]
+    sidecars = [
+        container
+        for container in spec.list_of("initContainers")
+        if container.mapping().get("restartPolicy") == "Always"
+    ]
     found: set[HostPort] = set()
-    for port in (port for each in (*spec.list_of("containers"), *sidecars) for port in each.list_of("ports")):
+    for port in (port for container in (*spec.list_of("containers"), *sidecars) for port in container.list_of("ports")):
         number = whole_number(port.get("hostPort"), 0) or (on_host and whole_number(port.get("containerPort"), 0))
         if number:
             protocol, address = (port.optional(key, Field.string, "") for key in ("protocol", "hostIP"))
@@ -88,12 +107,12 @@ def read_label_selector(selector: Field | None) -> Selector:
 def selected_keys(rules: InterPodConstraints) -> Iterator[str]:
     """Yield the label keys that the selectors of ``rules`` read."""
     terms = (*rules.affinity, *rules.anti_affinity, *(term for _, term in rules.preferred))
-    selectors = [each.selector for each in terms] + [each.selector for each in (*rules.spread, *rules.preferred_spread)]
+    selectors = [rule.selector for rule in terms] + [rule.selector for rule in (*rules.spread, *rules.preferred_spread)]
     return (requirement.key for selector in selectors for requirement in selector)
 
 
 def _term(term: Field, own: Mapping[str, str], namespaces: Namespaces) -> PodAffinityTerm:
-    named = {each.string() for each in term.list_of("namespaces")}
+    named = {name.string() for name in term.list_of("namespaces")}
     chosen = term.get("namespaceSelector")
     if chosen is None:
         named = named or {own[NAMESPACE]}
@@ -122,6 +141,8 @@ def _selector(term: Field, own: Mapping[str, str], namespaces: tuple[str, ...] |
     if _NOBODY in found:
         return (_NOBODY,)
     for keys, operator in _KEY_LISTS.items():
-        names = (each.name("a label") for each in term.list_of(keys))
+        names = (key.name("a label") for key in term.list_of(keys))
         found += [Requirement(name, operator, (own[name],)) for name in names if name in own]
-    return (*found, *([Requirement(NAMESPACE, Operator.IN, namespaces)] if namespaces is not None else ()))
+    if namespaces is not None:
+        found.append(Requirement(NAMESPACE, Operator.IN, namespaces))
+    return tuple(found)

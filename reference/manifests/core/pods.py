@@ -1,4 +1,11 @@
-"""Pods, and the pods that a workload's controller has yet to create."""
+"""Pods, and the pods that a workload's controller has yet to create.
+
+The readers of all schedulers work on one class, whether or not a pod exists. A manifest of a Job with
+``parallelism: 4`` gives one ``Pod`` with ``is_template`` and ``count=4``, and a snapshot of that Job gives four.
+
+A pod is read here on its own. What depends on other objects, such as its workload, its claims or a failing peer, is
+filled in by later passes, which is why a ``Pod`` is mutable.
+"""
 
 from __future__ import annotations
 
@@ -92,6 +99,8 @@ class Pod:
     """Whether other pods of this template exist. It then counts only if a ResourceQuota explains its absence."""
     has_predecessor: bool = field(default=False, kw_only=True)
     """Whether it is a template that has the scheduler of its workload's existing pods."""
+
+    # From here on, what later passes find out from other objects.
     workload: Workload | None = None
     role: str = ""
     """The name of its pod set in ``workload``."""
@@ -142,14 +151,15 @@ class Pod:
     def comes_later(self) -> bool:
         """Whether it is a template of pods that are created only after others of their workload have started."""
         pod_sets = self.workload.pod_sets if self.is_template and self.workload else ()
-        return any(each.starts_late and each.name == self.role for each in pod_sets)
+        return any(pod_set.starts_late and pod_set.name == self.role for pod_set in pod_sets)
 
     @property
     def named_node(self) -> str:
         """The ``nodeName`` in its template. Each new pod goes straight to that node's kubelet, past the scheduler."""
         if self.is_template and not self.has_predecessor:
             return text_at(self.spec, "nodeName")
-        return text_at(own.template, "spec", "nodeName") if (own := self.pod_set) else ""
+        pod_set = self.pod_set
+        return text_at(pod_set.template, "spec", "nodeName") if pod_set else ""
 
     @property
     def pod_set(self) -> PodSet | None:
@@ -236,9 +246,9 @@ class Pod:
     @property
     def failure(self) -> str:
         """Why one of its containers cannot run, such as ImagePullBackOff. Empty if none is failing."""
-        for _, each in container_statuses(self.source.get("status")):
-            if isinstance(state := each.get("state"), dict) and isinstance(waiting := state.get("waiting"), dict):
-                if (reason := waiting.get("reason")) in _FAILURES:
+        for _, container in container_statuses(self.source.get("status")):
+            match container:
+                case {"state": {"waiting": {"reason": reason}}} if reason in _FAILURES:
                     return str(reason)
         return ""
 
@@ -246,7 +256,7 @@ class Pod:
     def _never_exits(self) -> bool:
         """Idle workers are removed when another role ends, so all roles must be idle."""
         pod_sets = self.workload.pod_sets if self.workload else ()
-        return is_endless(self.spec) and all(is_endless(section(each.template, "spec")) for each in pod_sets)
+        return is_endless(self.spec) and all(is_endless(section(pod_set.template, "spec")) for pod_set in pod_sets)
 
     @property
     def is_scheduler_final(self) -> bool:
@@ -288,13 +298,15 @@ class Pod:
 
     def owner_annotation(self, key: str) -> Field | None:
         """Return an annotation of the Job, ReplicaSet or StatefulSet that owns it directly."""
-        return texts(own.owner_metadata, "annotations").first(key) if (own := self.pod_set) else None
+        pod_set = self.pod_set
+        return texts(pod_set.owner_metadata, "annotations").first(key) if pod_set else None
 
     def stated_anywhere(self, keys: Set[str]) -> Iterator[Field]:
         """Yield these annotations and labels of the pod and of each object above it, whether or not they act there."""
         places = [self.annotations, self.labels]
         if job := self.workload:
-            above = [own.owner_metadata] if (own := self.pod_set) and own.owner_metadata else []
+            pod_set = self.pod_set
+            above = [pod_set.owner_metadata] if pod_set and pod_set.owner_metadata else []
             above += [section(obj.field, "metadata") for obj in (*job.embedded, job.source, job.schedule) if obj]
             places += [texts(metadata, kind) for metadata in above for kind in ("annotations", "labels")]
         return (place[key] for place in places for key in place.raw if key in keys and key in place)
@@ -302,8 +314,8 @@ class Pod:
 
 def is_endless(spec: Field) -> bool:
     """Return whether a container of a pod spec never exits, and no deadline ends the pod."""
-    for each in spec.mappings_of("containers"):
-        if Command.ENDLESS in recognised(each):
+    for container in spec.mappings_of("containers"):
+        if Command.ENDLESS in recognised(container):
             return spec.get("activeDeadlineSeconds") is None
     return False
 
@@ -329,7 +341,10 @@ def template_pod(workload: Workload, pod_set: PodSet, template: Field) -> Pod:
     source = workload.source
     name = workload.name if len(workload.pod_sets) == 1 else f"{workload.name}-{pod_set.name}"
     pod = _read(template, template.get("metadata"), source.namespace, name, source.number, source.created)
-    pod.is_template, pod.count, pod.workload, pod.role = True, pod_set.count, workload, pod_set.name
+    pod.is_template = True
+    pod.count = pod_set.count
+    pod.workload = workload
+    pod.role = pod_set.name
     if workload.finished:
         pod.state = PodState.SUCCEEDED
     elif workload.hold:
@@ -341,9 +356,17 @@ def template_pod(workload: Workload, pod_set: PodSet, template: Field) -> Pod:
 
 def _read(obj: Field, metadata: Field | None, namespace: str, name: str, number: int, created: int | None) -> Pod:
     spec = obj.need("spec", "the pod's spec")
-    labels, annotations = texts(metadata, "labels"), texts(metadata, "annotations")
-    scheduler = text_at(spec, "schedulerName")
-    pod = Pod(obj, spec, namespace, name, number, created, labels, annotations, scheduler)
+    pod = Pod(
+        source=obj,
+        spec=spec,
+        namespace=namespace,
+        name=name,
+        number=number,
+        created=created,
+        labels=texts(metadata, "labels"),
+        annotations=texts(metadata, "annotations"),
+        scheduler=text_at(spec, "schedulerName"),
+    )
     for gate in spec.list_of("schedulingGates"):
         text = gate.need("name", "the gate's name").name()
         if not text.startswith(_QUEUE_GATES):

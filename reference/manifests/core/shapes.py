@@ -1,4 +1,9 @@
-"""Reads the request and placement rules of pods. Replicas have equal specs, so each value is parsed once."""
+"""Reads the shape of a pod: its request, the nodes that it may use, its rules about other pods, and its priority.
+
+A large cluster has 100,000 pods and few different specs. So each part of a shape is parsed once, and found again by its
+JSON text. Two workers that differ only in a label such as their index, which no selector reads, also have the same
+``key``. That is how they come to be one task group.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +44,7 @@ from reference.manifests.core.templates import mapping_at
 from reference.parsing.document import Field, ManifestError
 
 _encode: Final = msgspec.json.Encoder(decimal_format="number").encode  # cache keys, much faster than repr
-_rules_of: Final = attrgetter(*(each.name for each in fields(InterPodConstraints) if each.name != "labels"))
+_rules_of: Final = attrgetter(*(field.name for field in fields(InterPodConstraints) if field.name != "labels"))
 _RULES: Final[tuple[str, str]] = ("affinity", "topologySpreadConstraints")
 
 
@@ -70,7 +75,8 @@ class Shape:
 
     def claiming(self, claimed: Claimed) -> Shape:
         """Return the same pod with the effects of its claims."""
-        rules, near = self.constraints, self.neighbours
+        rules = self.constraints
+        near = self.neighbours
         if claimed.terms:
             rules = interned(replace(rules, affinity_terms=both(rules.affinity_terms, claimed.terms)))
         if claimed.shared_volume:
@@ -83,10 +89,12 @@ class Shapes:
     """Reads the shapes of an input's pods. Its methods raise ManifestError for an invalid spec."""
 
     def __init__(self, pods: Sequence[Pod], index: Index, priorities: Priorities) -> None:
-        self._pods, self._notices, self._priorities = pods, index.notices, priorities
+        self._pods = pods
+        self._notices = index.notices
+        self._priorities = priorities
         self.namespaces = {name: {NAMESPACE_NAME: name} for name in {pod.namespace for pod in pods}}
-        for each in index.of(CORE, "Namespace"):
-            self.namespaces[each.name] = {**each.labels().raw, NAMESPACE_NAME: each.name}
+        for namespace in index.of(CORE, "Namespace"):
+            self.namespaces[namespace.name] = {**namespace.labels().raw, NAMESPACE_NAME: namespace.name}
         self._budgets = index.of(*BUDGET)
         self._shapes: dict[Pod, Shape] = {}
         self._keys: dict[Hashable, Shape] = {}
@@ -97,7 +105,8 @@ class Shapes:
 
     def of(self, pod: Pod) -> Shape:
         """Return the shape of a pod."""
-        if (shape := self._shapes.get(pod)) is None:
+        shape = self._shapes.get(pod)
+        if shape is None:
             shape = self._without_claims(pod)
             if pod.claimed is not NO_CLAIMS:
                 # The bound pods of a gang stay interchangeable, wherever their volumes are.
@@ -116,7 +125,8 @@ class Shapes:
         shape = self._read(pod.spec, pod.source.get("status"), pod.labels.raw, pod.namespace)
         if pod.default_spread:
             shape.neighbours = self._with_peers(shape.neighbours, pod.default_spread)
-        if (node := pod.named_node) and (pod.is_template or pod.node == node):
+        node = pod.named_node
+        if node and (pod.is_template or pod.node == node):
             # The kubelet checks the required affinity too, but only when it admits a pod.
             terms = both(on_node(node), shape.constraints.affinity_terms if pod.is_template else ())
             return replace(shape, constraints=replace(shape.constraints, affinity_terms=terms))
@@ -144,14 +154,16 @@ class Shapes:
         selected = self._selected_with_budgets.get(pod.namespace, self._selected)
         labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in selected) if selected else ()
         key = shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours)
-        if (found := self._keys.get(key)) is None:
+        found = self._keys.get(key)
+        if found is None:
             found = self._keys[key] = replace(shape, neighbours=replace(shape.neighbours, labels=labels))
         return found
 
     def common(self, pods: Sequence[Pod]) -> Shape:
         """Return the shape of interchangeable pods, with the labels that all of them have."""
         shape = self.of(pods[0])
-        others = [each for pod in pods if (each := self.of(pod).neighbours.labels) is not shape.neighbours.labels]
+        of_pods = (self.of(pod).neighbours.labels for pod in pods)
+        others = [labels for labels in of_pods if labels is not shape.neighbours.labels]
         if not others:
             return shape
         labels = set(shape.neighbours.labels).intersection(*others)
@@ -165,12 +177,14 @@ class Shapes:
         """Return the node constraints of a pod spec."""
         raw = spec.mapping()
         key = _encode((raw.get("nodeSelector"), raw.get("tolerations"), raw.get("affinity")))
-        if (found := self._constraints.get(key)) is None:
+        found = self._constraints.get(key)
+        if found is None:
             found = self._constraints[key] = read_constraints(spec, self._notices)
         return found
 
     @cached_property
     def _selected(self) -> set[str]:
+        """The label keys that the rules of some pod read."""
         keys: set[str] = set()
         for pod in self._pods:
             if pod.is_active and (pod.claimed.affinity or not pod.spec.mapping().keys().isdisjoint(_RULES)):
@@ -195,10 +209,14 @@ class Shapes:
         request, ports = self._requests[key]
         constraints = self.constraints(spec)
         affinity = mapping_at(spec, "affinity") if "affinity" in raw else {}
-        between_pods = affinity.get("podAffinity"), affinity.get("podAntiAffinity"), raw.get(_RULES[1])
+        between_pods = (
+            affinity.get("podAffinity"),
+            affinity.get("podAntiAffinity"),
+            raw.get("topologySpreadConstraints"),
+        )
         key = _encode((namespace, labels, ports, between_pods))
         if key not in self._neighbours:
-            members = {name: member for name in _RULES if name in raw and (member := spec.get(name)) is not None}
+            members = {name: spec.child(name, raw[name]) for name in _RULES if raw.get(name) is not None}
             rules = read_neighbours(members, labels, namespace, self.namespaces)
             self._neighbours[key] = replace(rules, host_ports=ports) if ports else rules
         return Shape(request, constraints, self._neighbours[key], self._priorities.of(spec))
@@ -211,11 +229,16 @@ def _request_key(spec: Field, status: Field | None) -> bytes:
     for key in ("containers", "initContainers"):
         values.append(key)
         if key in raw:
-            for each in spec.mappings_of(key):
-                values += each.get("name"), each.get("resources"), each.get("restartPolicy"), each.get("ports")
+            for container in spec.mappings_of(key):
+                values += (
+                    container.get("name"),
+                    container.get("resources"),
+                    container.get("restartPolicy"),
+                    container.get("ports"),
+                )
     if status is not None:
-        for key, each in container_statuses(status):
-            actual = each.get("resources"), each.get("allocatedResources")
+        for key, container in container_statuses(status):
+            actual = container.get("resources"), container.get("allocatedResources")
             if any(actual):
-                values += key, each.get("name"), actual, is_resize_infeasible(status)
+                values += key, container.get("name"), actual, is_resize_infeasible(status)
     return _encode(values)

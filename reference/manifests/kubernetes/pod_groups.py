@@ -1,7 +1,14 @@
 """Reads the PodGroups of Kubernetes (scheduling.k8s.io) and of the coscheduling plugin (scheduling.x-k8s.io).
 
-A PodGroup needs ``minCount`` or ``minMember`` pods, or one with the policy ``basic``. A CompositePodGroup is a gang of
-groups. Pods name their group in ``spec.schedulingGroup``, in v1alpha1's ``spec.workloadRef``, or in a label.
+A PodGroup needs ``minCount`` or ``minMember`` pods, or one with the policy ``basic``. Pods name their group in
+``spec.schedulingGroup``, in v1alpha1's ``spec.workloadRef``, or in a label.
+
+A CompositePodGroup is a gang of groups, so groups form trees, and each tree is one gang of the model. Suppose ``serve``
+needs 2 of its children ``prefill`` and ``decode``. If ``decode`` has fewer pods than its minimum, ``serve`` is on hold,
+and the pods of ``prefill`` wait too.
+
+A workload whose PodGroup does not exist yet gets the one that its controller would create. Any other pod is a gang of
+one. ``group_specs`` reads the single objects.
 """
 
 from __future__ import annotations
@@ -45,6 +52,15 @@ from reference.manifests.fields import object_caveats
 from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
 from reference.manifests.kubernetes.configuration import modelled_scheduler, read_profiles
 from reference.manifests.kubernetes.gang_plugins import GangPlugins
+from reference.manifests.kubernetes.group_specs import (
+    PARENT,
+    Group,
+    has_own_priority,
+    is_disrupted_whole,
+    least_of,
+    read_pod_group,
+    topology_of,
+)
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.parsing.document import Field
 
@@ -52,11 +68,9 @@ MAX_LEVELS: Final = 4
 """The maximum depth of a tree of groups (WorkloadMaxTreeDepth)."""
 MAX_SINGLE_PODS: Final = 256
 """The most pods of one PodGroup that get a task group each."""
-_BEFORE_1_37: Final = ("v1alpha1", "v1alpha2")
 _VERSION: Final = Caveat(
     "v1alpha1", "a v1alpha1 Workload is from Kubernetes 1.35, but the rules of 1.37 are applied", effects=Effect.ASSUMES
 )
-_PARENT: Final = "parentCompositePodGroupName"
 
 
 def read_gangs(
@@ -67,20 +81,16 @@ def read_gangs(
     ``queue`` gives a namespace's queue. The groups of ``claimed`` pods are skipped: another system has read them.
     """
     reader = PodGroups(builder, queue)
-    for own in by_workload(reader.read(within_quotas(builder, pods), claimed)).values():
+    ungrouped = reader.read(within_quotas(builder, pods), claimed)
+    for own in by_workload(ungrouped).values():
         workload = own[0].workload
-        if workload is not None and (workload.gang or (not workload.independent and any(p.is_waiting for p in own))):
+        waits_together = workload is not None and not workload.independent and any(pod.is_waiting for pod in own)
+        if workload is not None and (workload.gang or waits_together):
             with builder.isolated(workload.source, workload.full_name, own):
                 reader.workload(own)
-            continue
-        for pod in own:
-            if pod.is_waiting:
-                with builder.isolated(pod, pod.full_name):
-                    priority = builder.priorities.value(pod.spec)
-                    header = Application(pod.full_name, queue(pod.namespace), (), priority=priority, is_gang=False)
-                    builder.add_singly(pod, header)
-                    if node := pod.nominated_node:
-                        reader.waiting.append(WaitingPods(pod.full_name, (("pod", node),)))
+        else:
+            for pod in own:
+                reader.single_pod(pod)
     profile, names = read_profiles(builder, [*pods, *claimed])
     scheduler = modelled_scheduler([*pods, *claimed])
     others = (pod for pod in builder.pods if pod.is_bound and (pod.scheduler or DEFAULT_SCHEDULER) != scheduler)
@@ -94,24 +104,6 @@ def read_gangs(
     )
     builder.settings = replace(builder.settings, kubernetes=settings)
     return names
-
-
-@dataclass(slots=True)
-class _Group:
-    """A PodGroup, of which ``least`` pods must run. ``spec`` states its priority."""
-
-    source: Object
-    name: str
-    least: int
-    near: tuple[TopologyConstraint, ...]
-    spec: Field
-    parent: Field | None = None
-    pods: list[Pod] = field(default_factory=list)
-
-    @property
-    def members(self) -> list[Pod]:
-        """The pods that count for its minimum: terminating pods do, and finished pods do not."""
-        return [pod for pod in self.pods if pod.is_active]
 
 
 @dataclass(slots=True)
@@ -131,10 +123,12 @@ class PodGroups:
 
     builder: ClusterBuilder
     queue: Callable[[str], str]
-    groups: dict[str, _Group] = field(default_factory=dict)
+    groups: dict[str, Group] = field(default_factory=dict)
+    """By ``namespace/name``, as are ``composites`` and the ``children`` of each composite."""
     composites: dict[str, Object] = field(default_factory=dict)
     children: dict[str, list[str]] = field(default_factory=dict)
     units: list[DisruptionUnit] = field(default_factory=list)
+    """This and the next two become part of ``KubernetesSettings``."""
     waiting: list[WaitingPods] = field(default_factory=list)
     disrupted: list[DisruptionGroup] = field(default_factory=list)
     _has_job_groups: bool = field(default=False, init=False)
@@ -145,17 +139,9 @@ class PodGroups:
 
     def read(self, pods: Sequence[Pod], claimed: Iterable[Pod]) -> list[Pod]:
         """Add every group, and return the pods that are in none."""
-        builder, index = self.builder, self.builder.index
-        templates = self._templates(index.of(GROUP, "Workload"))
-        stored = Groups([*index.of(GROUP, "PodGroup"), *index.of(COSCHEDULING, "PodGroup")])
-        for name, each in stored.objects.items():
-            if each.group == GROUP:
-                self.groups[name] = self._pod_group(each, templates)
-            else:
-                self.groups[name] = _Group(each, each.name, whole_number(each.spec.get("minMember"), 1), (), each.spec)
-        self._has_job_groups = any(kind == "Job" for each in index.of(GROUP, "PodGroup") for kind, _ in each.owners())
-        self.composites = by_name(index.of(GROUP, "CompositePodGroup"))
-        for name, own in stored.sort(claimed, self._group_of)[0].items():
+        stored = self._read_objects()
+        of_other_systems, _ = stored.sort(claimed, self._group_of)
+        for name, own in of_other_systems.items():
             if own:
                 self.groups.pop(name, None)
                 self._plugins.report(own)
@@ -167,47 +153,83 @@ class PodGroups:
             elif name in self.groups:
                 self.groups[name].pods = own
             elif own:
-                parts = split_by_shape("pods", [pod for pod in own if pod.is_active], None, builder.shapes)
-                self._add(name, own[0], None, _Tree(parts, [], own, _missing("PodGroup", name)))
+                parts = split_by_shape("pods", [pod for pod in own if pod.is_active], None, self.builder.shapes)
+                self._add(name, own[0], None, _Tree(parts=parts, pods=own, hold=_missing("PodGroup", name)))
         for name, hold in self._roots().items():
-            group = self.groups.get(name)
-            with builder.isolated(group.source if group else self.composites[name], name):
-                if group is None:
+            with self.builder.isolated(self._source(name), name):
+                if name not in self.groups:
                     self._composite(name, hold)
-                # The groups that a v1alpha1 Workload lists may exist as replicas only.
-                elif group.pods or not (
-                    (group.source.kind == "Workload" and group.least == 1)
-                    or any(n.startswith(f"{name}/") for n in self.groups)
-                ):
-                    parts = split_by_shape(group.name, group.members, 0, builder.shapes)
-                    self._find_units(name, name, parts)
-                    hold = hold or _left_behind(group.pods, group.least) or startup_deadlock(group.pods, group.least)
-                    tree = _Tree(parts, [], group.pods, hold)
-                    self._add(name, group.source, group.spec, tree, group.least, group.near)
+                elif not self._is_only_a_template(name):
+                    self._lone_group(name, hold)
         return rest
+
+    def _read_objects(self) -> Groups:
+        """Read the groups and composites, still without pods."""
+        index = self.builder.index
+        templates = self._templates(index.of(GROUP, "Workload"))
+        native = index.of(GROUP, "PodGroup")
+        stored = Groups([*native, *index.of(COSCHEDULING, "PodGroup")])
+        for name, group in stored.objects.items():
+            if group.group == GROUP:
+                self.groups[name] = read_pod_group(group, templates, self.builder.priorities)
+            else:
+                least = whole_number(group.spec.get("minMember"), 1)
+                self.groups[name] = Group(source=group, name=group.name, least=least, spec=group.spec)
+        self._has_job_groups = any(kind == "Job" for group in native for kind, _ in group.owners())
+        self.composites = by_name(index.of(GROUP, "CompositePodGroup"))
+        return stored
+
+    def _is_only_a_template(self, name: str) -> bool:
+        """A group that a v1alpha1 Workload lists is no gang if it needs just one pod, or exists as replicas only."""
+        group = self.groups[name]
+        if group.pods:
+            return False
+        is_basic = group.source.kind == "Workload" and group.least == 1
+        return is_basic or any(other.startswith(f"{name}/") for other in self.groups)
+
+    def _lone_group(self, name: str, hold: Reason | None) -> None:
+        group = self.groups[name]
+        parts = split_by_shape(group.name, group.members, 0, self.builder.shapes)
+        self._find_units(name, name, parts)
+        hold = hold or _left_behind(group.pods, group.least) or startup_deadlock(group.pods, group.least)
+        tree = _Tree(parts=parts, pods=group.pods, hold=hold)
+        self._add(name, group.source, group.spec, tree, group.least, group.near)
+
+    def single_pod(self, pod: Pod) -> None:
+        """Add a pod that is in no group as a gang of one, if it waits."""
+        if not pod.is_waiting:
+            return
+        with self.builder.isolated(pod, pod.full_name):
+            priority = self.builder.priorities.value(pod.spec)
+            header = Application(pod.full_name, self.queue(pod.namespace), (), priority=priority, is_gang=False)
+            self.builder.add_singly(pod, header)
+            if pod.nominated_node:
+                self.waiting.append(WaitingPods(pod.full_name, (("pod", pod.nominated_node),)))
 
     def workload(self, pods: list[Pod]) -> None:
         """Add a workload whose PodGroup does not exist yet, or that asks for none."""
-        workload, priorities = pods[0].workload, self.builder.priorities
+        priorities = self.builder.priorities
+        workload = pods[0].workload
         assert workload is not None
         request = workload.gang
         is_gang = bool(pods[0].requested_system or (request and pods[0].scheduler not in ("", DEFAULT_SCHEDULER)))
         if is_gang and pods[0].is_live and not any(map(self._group_of, pods)):
             is_gang = False
-            cause = (
-                "its controller has put them in no PodGroup" if pod_count(p for p in pods if p.is_active) > 1 else ""
-            )
+            has_several = pod_count(pod for pod in pods if pod.is_active) > 1
+            cause = "its controller has put them in no PodGroup" if has_several else ""
             self.builder.unenforced.add(Request.GANG, pods[0], workload.source.field, cause)
         is_gang = is_gang and self._plugins.keeps_gang(workload.full_name, pods)
         parts, minimum = workload_parts(pods, self.builder.shapes, may_shrink=not is_gang)
         if request is None and self._gets_basic_group(pods):
-            is_gang, parts, minimum = True, [replace(part, least=0) for part in parts], 1
+            is_gang = True
+            parts = [replace(part, least=0) for part in parts]
+            minimum = 1
         named = request.priority_class if request and is_gang else None
         header = Application(
             workload.full_name,
             self.queue(workload.source.namespace),
             (),
-            topology=self._near(request.topology) if request else (),
+            topology=topology_of(request.topology) if request else (),
             priority=priorities.named(named) if named else priorities.value(pods[0].spec),
             is_gang=is_gang,
         )
@@ -221,7 +243,7 @@ class PodGroups:
             hold=hold,
             counts_succeeded=not is_gang,
         )
-        if request and _is_all(request.disruption_mode):
+        if request and is_disrupted_whole(request.disruption_mode):
             self._add_unit(status.name, [part.name for part in parts], pods, is_composite=False)
         self._note_order(status.name, parts)
 
@@ -236,57 +258,25 @@ class PodGroups:
     def _templates(self, workloads: Sequence[Object]) -> dict[str, Field]:
         """Return templates by ``namespace/workload/template``, and add v1alpha1's groups, which have no objects."""
         found: dict[str, Field] = {}
-        for name, each in by_name(workloads).items():
-            for template in each.spec.list_of("podGroupTemplates"):
+        for name, workload in by_name(workloads).items():
+            for template in workload.spec.list_of("podGroupTemplates"):
                 found[f"{name}/{template.need('name', 'a name').name()}"] = template
-            for group in each.spec.list_of("podGroups"):
+            for group in workload.spec.list_of("podGroups"):
                 own = group.need("name", "the group's name").name()
-                least = self._least(group.need("policy", "basic or gang"), "minCount")
-                self.builder.notices.caveat(each.field, _VERSION)
-                self.groups[f"{name}/{own}"] = _Group(each, f"{each.name}/{own}", least, (), each.spec)
+                least = least_of(group.need("policy", "basic or gang"), "minCount")
+                self.builder.notices.caveat(workload.field, _VERSION)
+                self.groups[f"{name}/{own}"] = Group(
+                    source=workload, name=f"{workload.name}/{own}", least=least, spec=workload.spec
+                )
         return found
-
-    def _pod_group(self, each: Object, templates: dict[str, Field]) -> _Group:
-        spec = each.spec
-        template: Field | None = None
-        reference = spec.get("workloadRef")
-        inner = spec.get("podGroupTemplateRef")
-        if reference is None and inner is not None:
-            reference = inner.get("workload") or inner
-        if reference is not None:
-            workload = reference.get("workloadName")
-            name = reference.get("templateName") or reference.get("podGroupTemplateName")
-            if workload is not None and name is not None:
-                template = templates.get(f"{each.namespace}/{workload.string()}/{name.string()}")
-        policy = spec.get("schedulingPolicy") or (template.get("schedulingPolicy") if template else None)
-        if policy is None:
-            policy = spec.need("schedulingPolicy", "basic or gang")
-        near = self._near(spec.get("schedulingConstraints"))
-        is_own = template is None or _has_own_priority(each) or self.builder.priorities.of(spec) is not None
-        stated = template if template and not is_own else spec
-        return _Group(
-            each, each.name, self._least(policy, "minCount"), near, stated, spec.get("parentCompositePodGroupName")
-        )
-
-    def _least(self, policy: Field, key: str) -> int:
-        gang, basic = policy.get("gang"), "basic" in policy.mapping()
-        if (gang is not None) == basic:
-            raise policy.invalid("set exactly one of basic and gang")
-        return 1 if gang is None else gang.need(key, "a whole number, 1 or more").integer(1, 2**31 - 1)
-
-    def _near(self, constraints: Field | None) -> tuple[TopologyConstraint, ...]:
-        if constraints is None:
-            return ()
-        keys = constraints.list_of("topology")
-        if len(keys) > 1:
-            raise keys[1].invalid("only one topology key is allowed")
-        return tuple(TopologyConstraint((each.need("key", "a node label").name("a node label"),)) for each in keys)
 
     def _group_of(self, pod: Pod) -> str | None:
         """Return the group that a pod names."""
-        if (group := pod.spec.get("schedulingGroup")) is not None:
+        group = pod.spec.get("schedulingGroup")
+        if group is not None:
             return group.optional("podGroupName", Field.string, None)
-        if (reference := pod.spec.get("workloadRef")) is not None:
+        reference = pod.spec.get("workloadRef")
+        if reference is not None:
             workload = reference.need("name", "the workload's name").string()
             key = f"{pod.namespace}/{workload}/{reference.need('podGroup', 'the name of a pod group').string()}"
             if key in self.groups:
@@ -309,14 +299,14 @@ class PodGroups:
         if name not in self.groups:
             first = self.groups[key]
             own = f"{first.name}/{replica.string()}"
-            self.groups[name] = _Group(first.source, own, first.least, first.near, first.spec)
+            self.groups[name] = replace(first, name=own, parent=None, pods=[])
         return name
 
     def _roots(self) -> dict[str, Reason | None]:
         """Link groups to their parents. Return the top groups, with a reason for those whose parent is missing."""
-        fields = {name: each.parent for name, each in self.groups.items()}
-        fields |= {name: each.spec.get(_PARENT) for name, each in self.composites.items()}
-        parents = {name: f"{name.partition('/')[0]}/{each.string()}" for name, each in fields.items() if each}
+        fields = {name: group.parent for name, group in self.groups.items()}
+        fields |= {name: composite.spec.get(PARENT) for name, composite in self.composites.items()}
+        parents = {name: f"{name.partition('/')[0]}/{stated.string()}" for name, stated in fields.items() if stated}
         roots: dict[str, Reason | None] = {}
         for name, stated in fields.items():
             if stated is None or parents[name] not in self.composites:
@@ -331,19 +321,23 @@ class PodGroups:
         return roots
 
     def _composite(self, name: str, hold: Reason | None) -> None:
-        tree, root = _Tree(), self.composites[name]
+        root = self.composites[name]
+        tree = _Tree()
         short = self._descend(name, tree)
         tree.hold = hold or short
         if short:  # its other pods wait all the same
-            tree.parts = split_by_shape(root.name, [p for p in tree.pods if p.is_active], None, self.builder.shapes)
+            active = [pod for pod in tree.pods if pod.is_active]
+            tree.parts = split_by_shape(root.name, active, None, self.builder.shapes)
         self._find_units(name, name, tree.parts)
         self._add(name, root, root.spec, tree)
 
     def _descend(self, name: str, tree: _Tree) -> Reason | None:
         """Add a composite with those children that have enough pods. Return a reason if they are too few."""
-        each = self.composites[name]
-        least = self._least(each.spec.need("schedulingPolicy", "basic or gang"), "minGroupCount")
-        place, mark, ready = len(tree.composites), len(tree.parts), list[str]()
+        composite = self.composites[name]
+        least = least_of(composite.spec.need("schedulingPolicy", "basic or gang"), "minGroupCount")
+        first_composite = len(tree.composites)
+        first_part = len(tree.parts)
+        ready: list[str] = []
         for child in sorted(self.children.get(name, ()), key=lambda child: (self._source(child).created or 0, child)):
             group = self.groups.get(child)
             tree.descendants.append(self._source(child))
@@ -352,7 +346,8 @@ class PodGroups:
                     ready.append(self.composites[child].name)
                 continue
             tree.pods += group.pods
-            if (size := pod_count(group.members)) < max(group.least, 1):
+            size = pod_count(group.members)
+            if size < max(group.least, 1):
                 self.builder.notices.add(group.source.field, f"PodGroup {child}: {short_of_pods(size, group.least)}")
             else:
                 parts, composites = self._leaf(group)
@@ -360,17 +355,19 @@ class PodGroups:
                 tree.composites += composites
                 ready.append(group.name)
         if len(ready) < least:
-            del tree.composites[place:], tree.parts[mark:]
+            del tree.composites[first_composite:], tree.parts[first_part:]
             return self._too_few_children(name, len(ready), least)
-        near = self._near(each.spec.get("schedulingConstraints"))
-        tree.composites.insert(place, CompositeGroup(each.name, tuple(ready), least, near))
+        near = topology_of(composite.spec.get("schedulingConstraints"))
+        tree.composites.insert(first_composite, CompositeGroup(composite.name, tuple(ready), least, near))
         return None
 
     def _too_few_children(self, name: str, ready: int, least: int) -> Reason:
         """Return why a composite is short of groups, and whether those that are missing can still come."""
-        short, children = short_of_pods(ready, least, "complete groups"), self.children.get(name, [])
+        short = short_of_pods(ready, least, "complete groups")
+        children = self.children.get(name, [])
         ended = [child for child in children if self._has_ended(child)]
-        if not ended or (left := len(children) - len(ended)) >= least:
+        left = len(children) - len(ended)
+        if not ended or left >= least:
             return short
         text = f"{short}, and {sample(ended, 3)} can no longer count: succeeded pods do not"
         return Reason(text, short.code, **short.details, limit=left)
@@ -379,19 +376,22 @@ class PodGroups:
         """Return whether a group has run, and its controllers will never again give it enough pods."""
         group = self.groups.get(name)
         if group is None:
-            children, each = self.children.get(name, []), self.composites[name]
-            least = self._least(each.spec.need("schedulingPolicy", "basic or gang"), "minGroupCount")
-            return 0 <= len(children) - least < sum(map(self._has_ended, children))
+            composite = self.composites[name]
+            children = self.children.get(name, [])
+            least = least_of(composite.spec.need("schedulingPolicy", "basic or gang"), "minGroupCount")
+            spare_children = len(children) - least
+            return 0 <= spare_children < sum(map(self._has_ended, children))
         return _most_after_success(group.pods, group.least) is not None
 
-    def _leaf(self, group: _Group) -> tuple[list[Part], list[CompositeGroup]]:
+    def _leaf(self, group: Group) -> tuple[list[Part], list[CompositeGroup]]:
         """Any minCount of unequal pods are enough, so they become a composite with one child for each pod."""
         parts, composites = leaf_group(group.name, group.members, group.least, group.near, self.builder.shapes)
         if not composites or not group.least < pod_count(group.members) <= MAX_SINGLE_PODS:
             return parts, composites
         singles = [(part, one) for part in parts for pod in part.pods for one in replicas(pod)]
         parts = [
-            replace(p, name=f"{group.name}/{i}", least=1, size=1, pods=(one,)) for i, (p, one) in enumerate(singles)
+            replace(part, name=f"{group.name}/{number}", least=1, size=1, pods=(one,))
+            for number, (part, one) in enumerate(singles)
         ]
         return parts, [CompositeGroup(group.name, tuple(part.name for part in parts), group.least, group.near)]
 
@@ -405,7 +405,7 @@ class PodGroups:
 
     def _find_units(self, name: str, gang: str, parts: Sequence[Part]) -> None:
         """Record the highest groups with ``disruptionMode: all``."""
-        if _is_all(self._source(name).spec.get("disruptionMode")):
+        if is_disrupted_whole(self._source(name).spec.get("disruptionMode")):
             below = self._pods_below(name)
             names = {pod.full_name for pod in below}
             own = [part.name for part in parts if name == gang or any(pod.full_name in names for pod in part.pods)]
@@ -421,16 +421,18 @@ class PodGroups:
 
     def _note_order(self, gang: str, parts: Sequence[Part]) -> None:
         pods = [(pod, part.name) for part in parts for pod in part.pods if pod.is_waiting and not pod.is_template]
-        pods.sort(key=lambda each: (each[0].created or 0, each[0].number))
+        pods.sort(key=lambda entry: (entry[0].created or 0, entry[0].number))
         order = tuple((name, pod.nominated_node) for pod, name in pods)
         if len(set(order)) > 1 or any(node for _, node in order):
             self.waiting.append(WaitingPods(gang, order))
 
     def _mismatch(self, priority: int, pods: Sequence[Pod]) -> Reason | None:
         """Return why kube-scheduler refuses to run a cycle for these pods, or None."""
-        priorities, active = self.builder.priorities, [pod for pod in pods if pod.is_active]
+        priorities = self.builder.priorities
+        active = [pod for pod in pods if pod.is_active]
         for pod in active:
-            if (own := priorities.value(pod.spec)) != priority:
+            own = priorities.value(pod.spec)
+            if own != priority:
                 text = f"pod {pod.name} has priority {own} and its group has {priority}: they must be equal"
                 return Reason(text, ReasonCode.REJECTED, field="priority", pod_priority=own, group_priority=priority)
         for name, count in (
@@ -451,7 +453,7 @@ class PodGroups:
         near: tuple[TopologyConstraint, ...] = (),
     ) -> None:
         priority = self.builder.priorities.value(spec, *(pod.spec for pod in tree.pods[:1]))
-        if isinstance(source, Object) and _has_own_priority(source):
+        if isinstance(source, Object) and has_own_priority(source):
             priority = self.builder.priorities.value(spec)
             tree.hold = tree.hold or self._mismatch(priority, tree.pods)
         composites = tuple(tree.composites)
@@ -470,34 +472,24 @@ class PodGroups:
                     self.builder.notices.caveat(descendant.field, replace(caveat, gang=status.name))
 
 
-def _is_all(mode: Field | None) -> bool:
-    """Return whether a disruptionMode is ``all``, which v1alpha2 spells ``PodGroup``."""
-    return bool(
-        mode and (mode.value in ("PodGroup", "All") if isinstance(mode.value, str) else "all" in mode.mapping())
-    )
-
-
 def _most_after_success(pods: Sequence[Pod], least: int) -> int | None:
     """Return the most pods that a group can still have, if so many have succeeded that this is below its minimum."""
-    if (active := pod_count(pod for pod in pods if pod.is_active)) >= least or not all(pod.workload for pod in pods):
+    active = pod_count(pod for pod in pods if pod.is_active)
+    if active >= least or not all(pod.workload for pod in pods):
         return None
-    own = {id(pod.workload): pod.workload for pod in pods if pod.workload}.values()
-    most = max(active, sum(pod_set.count for each in own if not each.finished for pod_set in each.pod_sets))
-    return most if most < least and any(each.finished or each.succeeded for each in own) else None
+    jobs = {id(pod.workload): pod.workload for pod in pods if pod.workload}.values()
+    most = max(active, sum(pod_set.count for job in jobs if not job.finished for pod_set in job.pod_sets))
+    return most if most < least and any(job.finished or job.succeeded for job in jobs) else None
 
 
 def _left_behind(pods: Sequence[Pod], least: int) -> Reason | None:
     """Return why the last pods of a group are never bound."""
-    if (most := _most_after_success(pods, least)) is None or not any(pod.is_waiting for pod in pods):
+    most = _most_after_success(pods, least)
+    if most is None or not any(pod.is_waiting for pod in pods):
         return None
     text = f"it needs {least} pods, but has only {most} left to run: succeeded pods do not count"
     available = pod_count(pod for pod in pods if pod.is_active)
     return Reason(text, ReasonCode.SHORT_OF_PODS, needed=least, available=available, limit=most)
-
-
-def _has_own_priority(group: Object) -> bool:
-    """Return whether the group's API is one in which a group never takes its priority from its pods."""
-    return group.group == GROUP and not group.field.optional("apiVersion", Field.string, "").endswith(_BEFORE_1_37)
 
 
 def _missing(kind: str, name: str) -> Reason:

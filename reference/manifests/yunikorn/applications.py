@@ -1,6 +1,10 @@
 """YuniKorn's applications: the pods with one application ID, and the gang that their task groups define.
 
-The oldest pod decides queue, user and task groups. Without task groups, each waiting pod is a gang of one.
+The oldest pod decides the queue and the user. The pod with the task groups is called the origin here. For a Spark
+driver that declares 1 driver and 4 executors, the shim creates 5 placeholders, which are pods that only hold room, and
+the real pods replace them later. The application is one gang, whichever of those pods exist so far.
+
+Without task groups, each waiting pod is a gang of one.
 """
 
 from __future__ import annotations
@@ -10,7 +14,6 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import (
-    NOBODY,
     Application,
     Caveat,
     Effect,
@@ -20,7 +23,6 @@ from reference.cluster import (
     Reason,
     ReasonCode,
     TaskGroup,
-    User,
 )
 from reference.cluster.controller import REPLICATED_JOB
 from reference.cluster.reasons import CaveatCode
@@ -42,6 +44,7 @@ from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota, note_placeholder_races
 from reference.manifests.quantity import kubernetes_quantity
 from reference.manifests.schemas.ignored_keys import IgnoredKeys
+from reference.manifests.yunikorn.application_queues import ApplicationQueues
 from reference.manifests.yunikorn.gang_parts import GangParts
 from reference.manifests.yunikorn.labels import (
     ALLOW_PREEMPTION,
@@ -49,18 +52,16 @@ from reference.manifests.yunikorn.labels import (
     TASK_GROUPS,
     application_id,
     is_placeholder,
-    queue_label,
     task_group_name,
 )
-from reference.manifests.yunikorn.namespaces import Namespace, read_namespace
-from reference.manifests.yunikorn.placement import PlacementManager, Submission
+from reference.manifests.yunikorn.placement import PlacementManager
 from reference.manifests.yunikorn.task_groups import (
     note_unknown_members,
     note_unknown_parameters,
     read_policy,
     read_task_groups,
 )
-from reference.manifests.yunikorn.users import USER_LABEL, user_of
+from reference.manifests.yunikorn.users import user_of
 from reference.parsing.document import Field, ManifestError
 
 _FAILURES: Final = ("ResourceReservationTimeout", "ApplicationRejected")
@@ -74,31 +75,30 @@ class ApplicationReader:
     """Adds applications to a builder. ``options`` are the settings in YuniKorn's ConfigMaps."""
 
     def __init__(self, builder: ClusterBuilder, queues: PlacementManager, options: Mapping[str, str]) -> None:
-        self._builder, self._notices, self._queues = builder, builder.notices, queues
+        self._builder = builder
+        self._notices = builder.notices
+        self._queues = ApplicationQueues(queues, builder.index)
         enabled = {key for key, text in options.items() if text.lower() in ("1", "t", "true")}
         self._has_gangs = "service.disableGangScheduling" not in enabled
         self._unique_ids = "admissionController.filtering.generateUniqueAppId" in enabled
-        self._namespaces: dict[str, Namespace] = {}
         self._definitions: dict[tuple[str, str], tuple[TaskGroup, ...]] = {}
         self._parts = GangParts(builder)
         classes = builder.index.of("scheduling.k8s.io", "PriorityClass")
-        self._opted_out = {each.name for each in classes if each.annotations().raw.get(ALLOW_PREEMPTION) == "false"}
+        self._opted_out = {own.name for own in classes if own.annotations().raw.get(ALLOW_PREEMPTION) == "false"}
+        """The priority classes whose pods ask not to be preempted."""
         self._reserving: list[tuple[Application, list[Pod]]] = []
+        """The gangs that have yet to get their placeholders, with their pods."""
         self.names: set[str] = set()
         self.undersized = self._parts.undersized
         self.without_placeholders: list[str] = []
         self.required_nodes: dict[str, str] = {}
+        """The one node of each pod of a DaemonSet."""
 
     def read(self, pods: Sequence[Pod]) -> None:
         """Add the applications of ``pods``, oldest first."""
         members: dict[str, list[Pod]] = {}
         for pod in pods:
-            if stated := application_id(pod):
-                name = stated.string()
-            elif pod.workload and (pod.workload.gang or (pod.is_template and "spark-role" in pod.labels)):
-                name = pod.workload.full_name  # Spark labels the pods of each application with an ID of its own
-            else:
-                name = "" if self._unique_ids else f"yunikorn-{pod.namespace}-autogen"
+            name = self._application_id(pod)
             if name and not name.endswith("-uniqueautogen"):
                 members.setdefault(name, []).append(pod)
             else:
@@ -109,13 +109,22 @@ class ApplicationReader:
                 self._application(name, sorted(_current_run(own), key=_age))
         note_placeholder_races(self._builder, self._reserving, pods)
 
+    def _application_id(self, pod: Pod) -> str:
+        """Return the ID that the pod states or will get, or "" if it gets one of its own."""
+        if stated := application_id(pod):
+            return stated.string()
+        if pod.workload and (pod.workload.gang or (pod.is_template and "spark-role" in pod.labels)):
+            return pod.workload.full_name  # Spark labels the pods of each application with an ID of its own
+        return "" if self._unique_ids else f"yunikorn-{pod.namespace}-autogen"
+
     def _application(self, name: str, pods: list[Pod]) -> None:
-        builder, active = self._builder, [pod for pod in pods if pod.is_active]
+        builder = self._builder
+        active = [pod for pod in pods if pod.is_active]
         origin = self._origin(name, pods)
         if origin is None and not active:
             return
         user = user_of(pods[0], self._notices)
-        header = Application(name, self._queue(name, pods, user), (), user=user)
+        header = Application(name, self._queues.queue_of(name, pods, user), (), user=user)
         if leftovers := self._leftover_placeholders(name, pods):
             for pod in leftovers:  # no pod replaces them and no timer removes them, so they are plain load
                 builder.run(pod, header.queue, replace(header, name=f"{name} (placeholders)"))
@@ -140,12 +149,15 @@ class ApplicationReader:
         has_started = any(pod.node for pod in real)
         # The timer starts with the first binding. A gang that still reserves may have waited long for that.
         times = (started_at(pod) or (pod.created if has_started else None) for pod in bound)
-        if (first := min(filter(None, times), default=None)) is None:
+        first = min(filter(None, times), default=None)
+        if first is None:
             return set()
         policy = next(filter(None, (pod.annotations.first(POLICY) for pod in pods)), None)
         _, timeout = read_policy(policy, self._notices)
         leftovers = self._builder.collection.leftovers
-        if not (ago := leftovers.overdue(bound, max(first, last_start(self._builder.index, "yunikorn")), timeout)):
+        timer_start = max(first, last_start(self._builder.index, "yunikorn"))
+        ago = leftovers.overdue(bound, timer_start, timeout)
+        if not ago:
             return set()
         event = f"the placeholder timeout of {name} passed"
         if any(pod.is_waiting for pod in real) and not has_started:
@@ -164,7 +176,8 @@ class ApplicationReader:
             if asking := next((pod for pod in pods if pod.is_active and TASK_GROUPS in pod.annotations), None):
                 self._note_no_gang(asking, "service.disableGangScheduling is set")
             return None
-        first, defining = pods[0], [pod for pod in pods if TASK_GROUPS in pod.annotations and self._groups(pod)]
+        first = pods[0]
+        defining = [pod for pod in pods if TASK_GROUPS in pod.annotations and self._groups(pod)]
         if not defining:
             if _gets_task_groups(first) and first.is_live and not any(map(task_group_name, pods)):
                 self._note_no_gang(first, "its operator has added no task groups" if first.is_active else "")
@@ -207,7 +220,8 @@ class ApplicationReader:
         """Return a task group with what admission plugins add to its placeholders, as they do to any pod."""
         existing = next(filter(is_placeholder, pods), None)
         if existing is not None:
-            shape, stated = self._builder.shapes.of(existing), Shape(group.min_resource, group.constraints)
+            shape = self._builder.shapes.of(existing)
+            stated = Shape(group.min_resource, group.constraints)
             request = largest(group.min_resource, shape.request)
             return replace(group, min_resource=request, constraints=stated.at(shape.constraints).constraints)
         spec = self._placeholder(origin, group)
@@ -229,63 +243,20 @@ class ApplicationReader:
                 self._definitions[key] = ()
         return self._definitions[key]
 
-    def _queue(self, name: str, pods: list[Pod], user: User) -> str | Reason:
-        first = pods[0]
-        # Timestamps have a resolution of one second, so any pod of that second may have been the first.
-        label = next(filter(None, (queue_label(pod) for pod in pods if pod.created == first.created)), None)
-        asked = label.string() if label else ""
-        for other in filter(None, map(queue_label, pods)):
-            if other.value != asked:
-                self._notices.add(other, "ignoring this queue: the application's first pod decides", "other queue")
-        if first.namespace not in self._namespaces:
-            self._namespaces[first.namespace] = read_namespace(first.namespace, self._builder.index)
-        namespace = self._namespaces[first.namespace]
-        is_user_known = not first.is_template or user != NOBODY
-        queue = self._queues.place(Submission(asked, user, namespace, is_user_known))
-        if isinstance(queue, Reason):
-            return self._rejected(name, pods, user, queue, label)
-        if not is_user_known and self._queues.depends_on_user(queue):
-            text = (
-                f"the submitter of {name} is unknown: ACLs are not checked, and rules and limits are those of user "
-                f"{NOBODY.name}; set the label {USER_LABEL} to check another user"
-            )
-            self._notices.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
-        if label and not f".{queue}".endswith(f".{asked.lower()}"):
-            text = f"application {name} asks for queue {asked}, but the placement rules put it in {queue}"
-            self._notices.add(label, text, "placed elsewhere")
-        if queue in self._queues.dynamic and not namespace.is_known and is_stored(first.source):
-            text = "Namespace objects are missing from the input: their quota annotations would limit dynamic queues"
-            self._notices.caveat(first.source, Caveat("Namespace", text, effects=Effect.ASSUMES))
-        return queue
-
-    def _rejected(self, name: str, pods: list[Pod], user: User, reason: Reason, label: Field | None) -> str | Reason:
-        """Return the hold of an application that no placement rule accepts, or the recovery queue if it runs."""
-        first, depends_on_user = pods[0], user == NOBODY and self._queues.rules_read_user()
-        if depends_on_user and first.is_template:
-            text = f"its queue depends on who submits it: set the label {USER_LABEL} on its pods"
-            self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}", effects=Effect.ASSUMES))
-            return Reason(text, ReasonCode.UNSUPPORTED)
-        if any(pod.is_bound for pod in pods):
-            recovery = self._queues.recovery_queue()
-            self._notices.finding(label or first.source, f"application {name} is counted in {recovery}: {reason}")
-            return recovery
-        if depends_on_user and not is_stored(first.source):
-            text = f"{name} is placed as user {NOBODY.name}: set the label {USER_LABEL} to check its real submitter"
-            self._notices.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
-        return reason
-
     def _single(self, header: Application, pod: Pod) -> None:
-        name, priority = f"{header.name}/{pod.name}", self._builder.priorities.value(pod.spec)
+        name = f"{header.name}/{pod.name}"
+        priority = self._builder.priorities.value(pod.spec)
         single = replace(header, name=name, priority=priority, is_gang=False, application_id=header.name)
         with self._builder.isolated(pod, name, [pod]):
             self._builder.add_singly(pod, single)
             if _is_daemon(pod):
                 for term in self._builder.shapes.of(pod).constraints.affinity_terms:
-                    for each in term:
-                        if each.key == NODE_NAME and each.operator is Operator.IN and each.values:
-                            self.required_nodes[name] = each.values[0]
+                    for rule in term:
+                        if rule.key == NODE_NAME and rule.operator is Operator.IN and rule.values:
+                            self.required_nodes[name] = rule.values[0]
 
     def _amend(self, pod: Pod) -> None:
+        """Add what only YuniKorn knows of a bound pod."""
         bound = self._builder.running[pod.full_name]
         stated = pod.annotations.raw.get(ALLOW_PREEMPTION)
         preemptable = stated == "true" or (stated != "false" and bound.priority_class not in self._opted_out)
@@ -315,13 +286,15 @@ class ApplicationReader:
             is_gang=runs or not started,
         )
         minimum = None
-        if TASK_GROUPS in origin.annotations and (groups := self._groups(origin)):
+        groups = self._groups(origin) if TASK_GROUPS in origin.annotations else ()
+        if groups:
             parts = self._task_group_parts(header.name, origin, active, real, started)
             if runs:
                 minimum = self._unmet_minimum(header.name, pods, sum(group.min_member for group in groups))
         else:
             parts, _ = workload_parts(pods, builder.shapes)
-        finished, hold = all(pod.is_terminating for pod in active), _in_failed_application(header.name, pods)
+        finished = all(pod.is_terminating for pod in active)
+        hold = _in_failed_application(header.name, pods)
         status = builder.add(pods[0], header, parts, active, minimum=minimum, hold=hold, finished=finished)
         self._record_placeholders(status, origin, active)
         if age and age >= timeout and status.minimum > 1 and status.name not in self.without_placeholders:
@@ -365,7 +338,8 @@ class ApplicationReader:
 
     def _record_placeholders(self, status: GangStatus, origin: Pod, active: list[Pod]) -> None:
         """Record whether a gang has yet to get its placeholders, will never get them, or has some that wait."""
-        gang, placeholders = status.definition, list(filter(is_placeholder, active))
+        gang = status.definition
+        placeholders = list(filter(is_placeholder, active))
         is_new = status.state is GangState.WAITING and not placeholders
         if is_new and (status.hold is None or status.hold.code is ReasonCode.QUOTA):
             # The shim submits real pods only after the placeholders. These have timed out, or served evicted pods.
@@ -374,16 +348,14 @@ class ApplicationReader:
             else:
                 self._reserving.append((gang, active))
         if any(pod.is_waiting for pod in placeholders):
-            self._note_namespace_quota(gang, origin)
+            self._queues.note_namespace_quota(gang, origin)
 
     def _age_at_restart(self, pods: list[Pod]) -> int:
         """Return the seconds that the core took off the timeout (adjustTimeout), unless the timer was running."""
-        restart, created = (
-            last_start(self._builder.index, "yunikorn"),
-            min((pod.created or 0 for pod in pods), default=0),
-        )
+        restart = last_start(self._builder.index, "yunikorn")
+        created = min((pod.created or 0 for pod in pods), default=0)
         bindings = (timestamp(at(pod.source, "status", "startTime")) or 0 for pod in pods if pod.is_bound)
-        if not 0 < created < restart or any(each < restart for each in bindings):
+        if not 0 < created < restart or any(binding < restart for binding in bindings):
             return 0
         return (restart - created) // 1_000_000
 
@@ -403,15 +375,6 @@ class ApplicationReader:
                 pod.has_failing_peer = True
         return None
 
-    def _note_namespace_quota(self, gang: Application, pod: Pod) -> None:
-        namespace = self._namespaces.get(pod.namespace)
-        if namespace and namespace.maximum and gang.queue in self._queues.dynamic:
-            text = (
-                f"queue {gang.queue} may still have an older maximum: YuniKorn reads the quota annotation of "
-                f"namespace {namespace.name} only for a new application"
-            )
-            self._notices.caveats[Caveat("namespace.quota", text, gang.name, effects=Effect.STALE)] = None
-
 
 def _in_failed_application(name: str, pods: list[Pod]) -> Reason | None:
     """Return a reason if the waiting pods joined an application that had failed. The shim then ignores them.
@@ -419,7 +382,7 @@ def _in_failed_application(name: str, pods: list[Pod]) -> Reason | None:
     In a new application they would have placeholders.
     """
     reasons = (text_at(pod.source, "status", "reason") for pod in pods if pod.state is PodState.FAILED)
-    failure = next((each for each in reasons if each in _FAILURES), None)
+    failure = next((reason for reason in reasons if reason in _FAILURES), None)
     active = [pod for pod in pods if pod.is_active and not pod.is_terminating and not pod.is_template]
     if failure is None or not active or any(pod.is_bound or is_placeholder(pod) for pod in active):
         return None
@@ -440,13 +403,14 @@ def _current_run(pods: list[Pod]) -> list[Pod]:
         if first.is_template or pod.created is None or first.created is None:
             return first.is_template
         conditions = section(pod.source, "status").list_of("conditions")
-        changed = (timestamp(each.get("lastTransitionTime")) or 0 for each in conditions)
+        changed = (timestamp(condition.get("lastTransitionTime")) or 0 for condition in conditions)
         return max([pod.created, *changed]) + _COMPLETING_MICROSECONDS < first.created
 
     return [pod for pod in pods if pod.is_active or not is_earlier(pod)]
 
 
 def _age(pod: Pod) -> tuple[bool, bool, bool, int]:
+    """Sort real pods first, oldest first. Placeholders follow, and then the pods that do not exist yet."""
     return pod.is_template, is_placeholder(pod), pod.created is None, pod.created or 0
 
 
@@ -458,8 +422,9 @@ def _is_created_after(pod: Pod, first: Pod) -> bool:
         return True
     if not (pod.is_template and pod.workload and pod.workload is first.workload):
         return False
-    jobs = [each.labels.raw.get(REPLICATED_JOB) for each in (pod, first)]  # a JobSet's jobs may depend on each other
-    return any([each.job, each.earlier] == jobs for each in pod.workload.controller.depends_on)
+    jobs = [pod.labels.raw.get(REPLICATED_JOB), first.labels.raw.get(REPLICATED_JOB)]
+    # The jobs of a JobSet may depend on each other.
+    return any([order.job, order.earlier] == jobs for order in pod.workload.controller.depends_on)
 
 
 def _gets_task_groups(pod: Pod) -> bool:

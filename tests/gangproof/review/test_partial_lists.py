@@ -7,7 +7,7 @@ import pytest
 import gangproof
 from gangproof.analysis.editing.edits import delete
 from gangproof.analysis.editing.source import Source
-from reference.manifests.collect import NOT_COLLECTED
+from reference.manifests.list_metadata import NOT_COLLECTED
 from tests.helpers.gangproof.review_objects import (
     VOLCANO,
     as_snapshot,

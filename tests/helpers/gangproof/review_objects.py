@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from reference.manifests.collect import TAKEN_AT
+from reference.manifests.list_metadata import TAKEN_AT
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 

@@ -6,7 +6,7 @@ import pytest
 
 import gangproof
 from gangproof.analysis.verification import Question, Verdict, verify
-from reference.manifests.collect import NOT_COLLECTED, TAKEN_AT
+from reference.manifests.list_metadata import NOT_COLLECTED, TAKEN_AT
 from tests.helpers.gangproof.review_objects import (
     VOLCANO,
     node,

@@ -1,4 +1,9 @@
-"""What a snapshot keeps of metadata, conditions, pods and pod templates."""
+"""What a snapshot keeps of metadata, conditions, pods and pod templates.
+
+A pod may have credentials in its variables, arguments and annotations, so a snapshot keeps only what a reader needs.
+Of a container, that is its name, resources, ports and restart policy. Of the annotations, it is those listed here.
+``workloads`` explains how to read a rule.
+"""
 
 from __future__ import annotations
 
@@ -71,16 +76,18 @@ _PLACEMENT: Final[dict[str, Rule]] = {
 
 def _ignoring_case(rule: Struct) -> Rule:
     """Go matches the keys of JSON without case."""
-    members = {key.lower(): each for key, each in rule.members.items()}
+    members = {key.lower(): member for key, member in rule.members.items()}
     return Selected(lambda key: members.get(key.lower(), PRESENCE))
 
 
 def _label_pairs(text: str, names: Names) -> str:
-    pairs = (each.partition("=") for each in text.split(","))
+    """Rename the parts of a selector such as ``zone=a,disk=ssd``."""
+    pairs = (pair.partition("=") for pair in text.split(","))
     return ",".join(f"{names.key(key.strip())}{sign}{names.name(value)}" for key, sign, value in pairs)
 
 
 def _under(domain: str, keys: str, rule: Rule) -> dict[str, Rule]:
+    """Give one rule to the annotations ``domain/KEY``."""
     return {f"{domain}/{key}": rule for key in keys.split()}
 
 
@@ -125,6 +132,7 @@ _ANNOTATIONS: Final[dict[str, Rule]] = {
 
 
 def _annotation(key: str) -> Rule | None:
+    """An annotation that only causes a caveat keeps its key. Any other unlisted one is dropped."""
     is_caveat = key in UNMODELLED_ANNOTATIONS or key.startswith("volcano.sh/oversubscription-")
     return _ANNOTATIONS.get(key, PRESENCE if is_caveat else None)
 
@@ -159,6 +167,7 @@ def _with_image_and_command(container: dict[str, Any], kept: dict[str, Any]) -> 
 
 
 def _image(image: Any, names: Names) -> str | None:
+    """Only the image of a scheduler is kept, because it shows the release."""
     found = scheduler_image(image)
     return f"{found.repository}:{found.prefix}{names.tag(found.tag)}" if found else None
 

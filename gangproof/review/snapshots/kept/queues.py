@@ -1,4 +1,8 @@
-"""What a snapshot keeps of queues, PodGroups and the other objects of schedulers."""
+"""What a snapshot keeps of queues, PodGroups and the other objects of schedulers.
+
+Nearly all of their spec is about scheduling, so it is kept, with its names marked for ``--anonymize``. Of a status we
+keep only what a reader needs, such as the quota that a Workload holds. ``workloads`` explains how to read a rule.
+"""
 
 from __future__ import annotations
 

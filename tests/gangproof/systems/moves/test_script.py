@@ -12,7 +12,7 @@ import gangproof as gp
 from bench.live.terminal import BASH, Terminal
 from gangproof.analysis.editing.shell import block
 from reference.errors import InputError
-from reference.manifests.collect import CONTEXT, TAKEN_AT
+from reference.manifests.list_metadata import CONTEXT, TAKEN_AT
 from tests.helpers.gangproof.fragmented import advised, stranded, work
 from tests.helpers.gangproof.review_objects import pod
 
