@@ -126,8 +126,9 @@ class ApplicationReader:
         user = user_of(pods[0], self._notices)
         header = Application(name, self._queues.queue_of(name, pods, user), (), user=user)
         if leftovers := self._leftover_placeholders(name, pods):
-            for pod in leftovers:  # no pod replaces them and no timer removes them, so they are plain load
-                builder.run(pod, header.queue, replace(header, name=f"{name} (placeholders)"))
+            for pod in pods:
+                if pod in leftovers:  # no pod replaces them and no timer removes them, so they are plain load
+                    builder.run(pod, header.queue, replace(header, name=f"{name} (placeholders)"))
             active = [pod for pod in active if pod not in leftovers]
             pods = [pod for pod in pods if pod not in leftovers]
         if origin is not None and pods:
