@@ -65,14 +65,18 @@ def features(cluster: Cluster) -> frozenset[Feature]:
 
 
 def features_beyond(cluster: Cluster, known: frozenset[Feature]) -> frozenset[Feature]:
-    """Return the used features, perhaps without ``known`` ones. The test for flavors matches every gang with them."""
+    """Return every used feature that is not in ``known``. Used features that are in ``known`` may be there too.
+
+    This saves time for a caller that subtracts ``known`` anyway. Only the test for FLAVORS is skipped, since it is the
+    slow one: it tries each gang against the flavors of its queue.
+    """
     found = {feature for app in cluster.applications for feature in gang_features(app)}
     for queue in cluster.queues:
         if not queue.reserved.is_zero():
             found.add(Feature.RESERVED)
         if queue.limits:
             found.add(Feature.USER_LIMITS)
-        # Every queue of Kueue has a nominal quota, which is its deserved amount.
+        # Kueue's nominal quota is stored as the deserved amount. All its queues have one, so it shows no preference.
         if queue.weight != 1 or queue.priority or not (queue.deserved.is_zero() or cluster.system == "kueue"):
             found.add(Feature.SHARES)
     if Feature.POD_AFFINITY not in found and repelling_terms(cluster):

@@ -3,6 +3,9 @@
 A heuristic is a rule for nodes and an order of gangs. For example, ``best-fit-by-size`` takes the largest gang first,
 and gives each pod the node on which it leaves the least room. A gang that does not fit as a whole gets nothing.
 
+By default the gangs behind it are still tried. With the option ``strict`` it blocks them, as in a strict FIFO queue. On
+4 free GPUs, with gangs of 3, 2 and 1 GPUs in that order, the first and third start, or with ``strict`` only the first.
+
 The same packer also runs in simulations. Here all nodes and gangs arrive at time 0, and it runs for one cycle.
 """
 
@@ -30,7 +33,10 @@ def place(
     strict: bool = False,
     scheduler: type[HeuristicScheduler] = HeuristicScheduler,
 ) -> Placement:
-    """Place the gangs of ``cluster`` in the given ``order``. Ties go to the earlier submission."""
+    """Place the gangs of ``cluster`` in the given ``order``. Ties go to the earlier submission.
+
+    With ``strict``, the first gang that has to wait blocks all behind it.
+    """
     packer = _with_gangs(scheduler(cluster, rule, order, strict=strict), cluster)
     changes = packer.cycle(0)
     cells = Counter((pod.application, pod.task_group, pod.node) for pod in changes if isinstance(pod, Bound))
@@ -72,6 +78,8 @@ HEURISTICS: Final[Mapping[str, Callable[[Cluster], Placement]]] = MappingProxyTy
 
 
 class _Options:
+    """The options that a user may set, from which ``parse_fields`` reads their types. ``place`` explains them."""
+
     strict: bool
 
 

@@ -8,6 +8,8 @@ of class 0".
 - A pattern is the contents of one node.
 - A way is one choice of how a gang runs, such as its rack or its Kueue flavor. Most gangs have only one.
 - A family is a set of identical gangs. Each of its ways is one gang class.
+- An optional pod is one above the minimum of an elastic gang. The gang can start without it.
+- A row is a linear constraint on the counts of the gang classes, such as a queue's quota: see `Limit`.
 
 Classes are referred to by their position. ``reduction.py`` builds a problem from a cluster, and ``naming.py`` converts
 between packings and placements. This follows the apply-and-invert design of CVXPY's reductions. All arithmetic is on
@@ -62,26 +64,36 @@ class PodClass:
 
 @dataclass(frozen=True, slots=True)
 class GangClass:
-    """One way of a family of identical gangs. ``members`` are ordered by submission time, then name.
+    """Something that the solver admits between 0 and ``count`` times. Each time takes ``pods`` and gains ``weight``.
 
-    A limit row lets each member use at most one way of its ``family``. ``missed`` counts levels of preferred topology,
-    and ``spare`` are a gang's optional pods. If ``extra`` is set, the class instead counts up to that many optional
-    pods.
+    Usually that is a gang, in one way of its family. Two other things are counted as gang classes too, so that rows can
+    refer to them. Both have the weight 0, and a positive ``extra``:
+
+    - An optional pod. Take 3 gangs that need 2 pods and may have 5. Their class has 2 ``pods`` and 3 ``spare`` ones. A
+      second class has one pod and ``extra=9``, and a row allows 3 of it for each admitted gang.
+    - The start of an application that has several gangs, which a limit on running applications must count only once.
+      This class has no pods, and ``extra=1``. A row admits the classes that it ``opens`` only together with it.
     """
 
     pods: Pattern
     weight: int
     queue: str
     members: tuple[str, ...]
+    """The names of the family's gangs, by submission time and then name."""
     family: int
+    """The family's number. A row lets each member use at most one of its ways."""
     missed: int = 0
+    """The levels of preferred topology that this way gives up."""
     spare: Pattern = ()
+    """The optional pods that one gang may have besides ``pods``."""
     extra: int = 0
+    """0 for a class of gangs. For the other two kinds, how often the class can be admitted."""
     opens: tuple[int, ...] = ()
-    """If set, this class has no pods. It indicates that the application of these gang classes has started."""
+    """For the start of an application, the positions of its gang classes."""
 
     @property
     def count(self) -> int:
+        """How often the class can be admitted."""
         return self.extra or len(self.members)
 
     @property
@@ -160,7 +172,7 @@ class Packing:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Problem:
-    """The counted problem. ``hopeless`` gives the reason for each gang that presolve removed.
+    """The counted problem. ``hopeless`` has the gangs that were ruled out before solving, each with the reason.
 
     ``looser`` is the relaxation without topology, if there is any. It is far smaller, and its bounds are valid here.
     """
@@ -240,7 +252,10 @@ class Problem:
         return shares, whole_devices
 
     def arranged(self, node: NodeClass, pattern: Iterable[tuple[int, int]], patient: bool = False) -> bool:
-        """Return whether ``pattern`` fits the devices of ``node``. Raises GaveUp unless ``patient``."""
+        """Return whether ``pattern`` fits the devices of ``node``.
+
+        That is bin packing, which can take long. Unless ``patient``, the search is limited, and may raise GaveUp.
+        """
         for resource, devices in enumerate(node.devices):
             if devices is None:
                 continue
