@@ -73,6 +73,36 @@ class Request:
     """A node that Slurm may give it and we do not, because it mixes the job's type of GPU with others."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _WaitingJob:
+    """A waiting job's row, measured against the nodes that suit it."""
+
+    row: Row
+    name: str
+    rules: Constraints
+    totals: Resources
+    """What it asks for in all, on ``shown_nodes`` nodes."""
+    shown_nodes: int
+    """The count in its row, which is a minimum."""
+    needed_nodes: int
+    """That count, or more if the ``totals`` exceed so many of the largest nodes."""
+    node_sizes: Sequence[Resources]
+    largest: Mapping[str, int]
+    """By resource of the job, the most that one node has."""
+    is_confined: bool
+    """Whether it names its nodes, or must stay within one of several partitions. Pods on any nodes could break that."""
+
+    @property
+    def is_component(self) -> bool:
+        """Whether it is a part of a heterogeneous job, such as ``123+1``."""
+        return "+" in self.name
+
+    @property
+    def has_fixed_share(self) -> bool:
+        """Whether it must have one pod for each node, and cannot be cut into smaller ones."""
+        return self.row.get("EXCLUSIVE") == "NODE" or bool(_gpus_of(self.row, "TRES_PER_NODE")) or self.is_component
+
+
 class Requests:
     """``tres_has_gpus`` says whether a job whose TRES have no GPUs really has none. The methods raise NoJob."""
 
@@ -171,54 +201,80 @@ class Requests:
         )
 
     def _pods(self, row: Row, name: str, rules: Constraints) -> tuple[tuple[TaskGroup, ...], Ambiguity | None]:
-        """Return an even share on each of the job's nodes, unless their count is open.
+        """Return the pods of a waiting job, and the stricter reading of its row if there is one.
 
-        The row has ``shown`` nodes. The job needs at least ``nodes`` to fit, and can be cut into at most ``pieces``.
+        Usually there is one pod for each node in the row. The job may also need more nodes, or be free to take more.
         """
-        sizes = self.rules.sizes(rules)
-        shown = self._least_nodes(row)
-        totals = self._totals(row, shown, has_gpus=any(size.amount(self._gpu) for size in sizes))
-        sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in totals]
-        offered = [key for key in totals if any(size.amount(key) for size in sizes)]
-        largest = {key: max(size.amount(key) for size in sizes) for key in offered}
-        nodes = max([shown, *(-(-totals[key] // most) for key, most in largest.items())])
-        is_confined = bool(row.get("REQ_NODES")) or self.rules.spans_partitions(row.get("PARTITION", ""), rules)
-        rules = self._for_count(row, rules, nodes)
-        # No two components of a heterogeneous job start on one node. That rule needs one pod for each node.
-        gang = name.partition("+")[0]
-        is_component = "+" in name
-
-        def one_for_each(nodes: int, *, memory: int = 0) -> tuple[TaskGroup, ...]:
-            asked = self._on_nodes(row, totals, nodes, sizes)
-            groups = self._groups(Resources({**asked, MEMORY: memory * nodes}) if memory else asked, nodes, rules)
-            smallest = groups[-1].min_resource
-            are_apart = nodes == 1 or any(2 * smallest.amount(key) > most for key, most in largest.items())
-            if are_apart and not is_component:
-                return groups  # the rule slows the solver down, and these pods cannot share a node anyway
-            return tuple(replace(group, neighbours=on_distinct_nodes(gang)) for group in groups)
-
-        has_fixed_share = row.get("EXCLUSIVE") == "NODE" or _gpus_of(row, "TRES_PER_NODE") or is_component
-        pieces = nodes if has_fixed_share else self._pieces(row, totals, shown)
-        if nodes > shown:
-            groups = one_for_each(nodes) if has_fixed_share else self._groups(totals, pieces, rules)
-            memory = totals.amount(MEMORY) // shown
-            if memory > largest.get(MEMORY, 0):  # Slurm would have refused that much for each node
-                memory = 0
-            has_gres = not other_gres(row.get("TRES_PER_NODE", "")).keys().isdisjoint(totals)
-            if not (memory or has_gres):
-                return groups, None
-            # The TRES are those of ``shown`` nodes. A few counts of nodes stand for all.
-            counts = sorted({min(nodes << doubling, pieces) for doubling in range(pieces.bit_length() + 1)})
-            strict = [one_for_each(count, memory=memory) for count in counts]
-            is_slight = not has_gres and memory <= min(self._free(rules, MEMORY), default=0)
-            return groups, Ambiguity(
-                f"a need for all its memory{' and GRES' * has_gres} on each node", strict, is_slight=is_slight
-            )
-        if pieces > nodes and self._may_span_more(row, totals, shown, largest.get(VCORE, 0)):
-            if row.get("REASON") != NO_ROOM and not is_confined:
-                return self._groups(totals, pieces, rules), Ambiguity("a limit by -N", [one_for_each(nodes)])
+        job = self._measured(row, name, rules)
+        most_pods = job.needed_nodes if job.has_fixed_share else self._most_pods(row, job.totals, job.shown_nodes)
+        if job.needed_nodes > job.shown_nodes:
+            if job.has_fixed_share:
+                groups = self._pod_per_node(job, job.needed_nodes)
+            else:
+                groups = self._groups(job.totals, most_pods, job.rules)
+            return groups, self._needs_of_each_node(job, most_pods)
+        if most_pods > job.needed_nodes and self._may_span_more(job):
+            if row.get("REASON") != NO_ROOM and not job.is_confined:
+                on_any_nodes = self._groups(job.totals, most_pods, job.rules)
+                return on_any_nodes, Ambiguity("a limit by -N", [self._pod_per_node(job, job.needed_nodes)])
             self.kept_counts.append(name)
-        return one_for_each(nodes), None
+        return self._pod_per_node(job, job.needed_nodes), None
+
+    def _measured(self, row: Row, name: str, rules: Constraints) -> _WaitingJob:
+        sizes = self.rules.sizes(rules)
+        shown_nodes = self._least_nodes(row)
+        totals = self._totals(row, shown_nodes, has_gpus=any(size.amount(self._gpu) for size in sizes))
+        if self._gpu in totals:
+            sizes = [size for size in sizes if size.amount(self._gpu)]
+        offered = [resource for resource in totals if any(size.amount(resource) for size in sizes)]
+        largest = {resource: max(size.amount(resource) for size in sizes) for resource in offered}
+        nodes_by_resource = [-(-totals[resource] // most) for resource, most in largest.items()]  # rounded up
+        needed_nodes = max([shown_nodes, *nodes_by_resource])
+        is_confined = bool(row.get("REQ_NODES")) or self.rules.spans_partitions(row.get("PARTITION", ""), rules)
+        return _WaitingJob(
+            row=row,
+            name=name,
+            rules=self._for_count(row, rules, needed_nodes),
+            totals=totals,
+            shown_nodes=shown_nodes,
+            needed_nodes=needed_nodes,
+            node_sizes=sizes,
+            largest=largest,
+            is_confined=is_confined,
+        )
+
+    def _pod_per_node(self, job: _WaitingJob, nodes: int, *, memory_per_node: int = 0) -> tuple[TaskGroup, ...]:
+        """Return even shares of the job for this many distinct nodes."""
+        asked = self._on_nodes(job.row, job.totals, nodes, job.node_sizes)
+        if memory_per_node:
+            asked = Resources({**asked, MEMORY: memory_per_node * nodes})
+        groups = self._groups(asked, nodes, job.rules)
+        smallest = groups[-1].min_resource
+        takes_over_half = any(2 * smallest.amount(resource) > most for resource, most in job.largest.items())
+        if (nodes == 1 or takes_over_half) and not job.is_component:
+            return groups  # these pods cannot share a node anyway, and a rule against it slows the solver down
+        # No two components of a heterogeneous job start on one node, so the rule is that of the whole job.
+        whole_job = job.name.partition("+")[0]
+        return tuple(replace(group, neighbours=on_distinct_nodes(whole_job)) for group in groups)
+
+    def _needs_of_each_node(self, job: _WaitingJob, most_pods: int) -> Ambiguity | None:
+        """Return the stricter reading of a job that needs more nodes than its row shows.
+
+        The TRES are those of the nodes shown. So ``node=1,mem=64G`` may mean 64 GiB in all, or on each node it gets.
+        """
+        memory = job.totals.amount(MEMORY) // job.shown_nodes
+        if memory > job.largest.get(MEMORY, 0):  # Slurm would have refused that much for each node
+            memory = 0
+        has_gres = not other_gres(job.row.get("TRES_PER_NODE", "")).keys().isdisjoint(job.totals)
+        if not (memory or has_gres):
+            return None
+        # It may get any count of nodes up to ``most_pods``. A few stand for all: the least, twice that, and so on.
+        doublings = range(most_pods.bit_length() + 1)
+        node_counts = sorted({min(job.needed_nodes * 2**doubling, most_pods) for doubling in doublings})
+        strict = [self._pod_per_node(job, nodes, memory_per_node=memory) for nodes in node_counts]
+        is_slight = not has_gres and memory <= min(self._free(job.rules, MEMORY), default=0)
+        hidden = "all its memory and GRES" if has_gres else "all its memory"
+        return Ambiguity(f"a need for {hidden} on each node", strict, is_slight=is_slight)
 
     def _least_nodes(self, row: Row) -> int:
         return count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
@@ -257,7 +313,7 @@ class Requests:
         others = (gpus - largest.min_resource[self._gpu]) // DEVICE
         return replace(largest, min_member=1, neighbours=ALONE), TaskGroup("gpus", others, single, largest.constraints)
 
-    def _pieces(self, row: Row, totals: Resources, shown: int) -> int:
+    def _most_pods(self, row: Row, totals: Resources, shown: int) -> int:
         """Return the most pods of a job: one for each task, GPU or CPU.
 
         A job has no more nodes than tasks. Without -n, Slurm shows a task for each node of its TRES.
@@ -268,13 +324,18 @@ class Requests:
         tasks = _tasks_of(row)
         return max(min(units, tasks) if tasks > shown else units, 1)
 
-    def _may_span_more(self, row: Row, totals: Resources, shown: int, cpus_of_node: int) -> bool:
-        """Without -N, Slurm shows the nodes that the job's CPUs need. A higher count is therefore the user's."""
-        estimate = -(-totals.amount(VCORE) // cpus_of_node) if cpus_of_node else 1
-        if self._gpu in totals:
-            is_divisible = _gpus_of(row, "TRES_PER_JOB") or _gpus_of(row, "TRES_PER_TASK")
-            return bool(is_divisible) and shown <= max(estimate, 1)
-        return _tasks_of(row) > shown and shown <= max(estimate, 1)
+    def _may_span_more(self, job: _WaitingJob) -> bool:
+        """Return whether the count of nodes in the row may be Slurm's estimate, and not a limit by -N.
+
+        Without -N, Slurm shows the nodes that the job's CPUs need. A higher count is therefore the user's.
+        """
+        cpus_of_node = job.largest.get(VCORE, 0)
+        estimate = -(-job.totals.amount(VCORE) // cpus_of_node) if cpus_of_node else 1
+        if self._gpu in job.totals:
+            is_divisible = bool(_gpus_of(job.row, "TRES_PER_JOB") or _gpus_of(job.row, "TRES_PER_TASK"))
+        else:
+            is_divisible = _tasks_of(job.row) > job.shown_nodes
+        return is_divisible and job.shown_nodes <= max(estimate, 1)
 
     def _mixed_node(self, row: Row) -> str:
         if types := self._types_of(row):
