@@ -63,6 +63,18 @@ class Admission(Cycles):
     The run stops before it would admit more than ``limit`` Workloads, as the scheduler does under ``blockAdmission``.
     All victims stop at once, except the ``slow`` ones: see victim_orders.py. The ``unstoppable`` Workloads can be
     chosen as victims, but never release their quota.
+
+    The run shares this state with `Cycles`, whose cycles write it:
+
+    - ``lines`` has the waiting Workloads by queue, and ``_set_aside`` those that have left their line, by cohort.
+    - ``_sticky`` and ``_nominated`` name a Workload that goes ahead of its line: a preemptor that waits for its
+      victims, or the one at which ``limit`` stopped an earlier run. ``blocked`` is the one at which it stops this run.
+    - ``_failures`` has why each Workload's last attempt failed. Its search for flavors goes on only after the same
+      failure twice, and otherwise starts again.
+    - ``_nominations`` caches the flavors and victims that a Workload would get at the present usage.
+    - ``_evictions`` has every eviction, and ``preemptors`` the first preemptor of each victim.
+    - ``refused_after`` has how many admissions came before a Workload first failed. Explanations use it.
+    - ``log`` has a line for each admission and eviction, so its length tells whether a cycle decided anything.
     """
 
     def __init__(
@@ -218,16 +230,17 @@ class Admission(Cycles):
         """Take the quota of evicted Workloads back, and requeue them."""
         if not victims:
             return
-        self._nominations.clear()
+        self._nominations.clear()  # they were computed for the usage before the release
         for victim in victims:
-            self.preemptors.setdefault(victim, None)
+            self.preemptors.setdefault(victim, None)  # one that was evicted before this run has no entry yet
             self.state.release(victim)
-            if victim.spec.admission:
+            if victim.spec.admission:  # it had quota in the snapshot
                 self.released.add(victim.name)
             for waiting in self.lines[victim.queue]:
-                waiting.next_flavor = {}
+                waiting.next_flavor = {}  # a flavor that it has already passed over may have room now
             self._enqueue(victim)
         cohorts = {victim.cohort for victim in victims}
+        # These cohorts have more room now, so their earlier refusals no longer explain why a Workload waits.
         self.refused_after = {head: count for head, count in self.refused_after.items() if head.cohort not in cohorts}
         suspects = [victim.cohort for victim in victims if self._evictions.counts[victim] > MAX_EVICTIONS]
         for cohort in dict.fromkeys(suspects):
@@ -248,7 +261,15 @@ class Admission(Cycles):
         self.loops[cohort] = sorted(member.name for member in members)
 
     def _cohort_key(self, cohort: QuotaNode) -> Hashable:
-        """Return a value that is equal for states of a cohort with the same future."""
+        """Return what decides the next cycles of a cohort. If it recurs, the evictions in between are taken to repeat.
+
+        It has who holds which quota, the order of the victims that queue behind all others, the lines with each search
+        for flavors, and the preemptors that stay in front.
+
+        It need not list ``_set_aside``: those are the Workloads that neither hold quota nor stand in a line, and they
+        return by rank, with a new search. Only their last failures are lost. These decide whether such a search starts
+        over once more, which takes it another cycle.
+        """
         queues = dict.fromkeys(cohort.walk())
         holders = [holder for holder in self.state.holders() if holder.queue in queues]
         waiting = [workload for queue in queues for workload in self.lines.get(queue, ())]
