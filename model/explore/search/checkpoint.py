@@ -1,16 +1,21 @@
 r"""Checkpoint files, from which a search resumes with the same results as an uninterrupted one.
 
-A checkpoint stores states, level and batch boundaries, and first occurrences. Hash tables are rebuilt. The format:
+A checkpoint stores states, level and batch boundaries, and where each *event*, such as a violation, first occurred.
+A *shard* is a part of the states with a hash table of its own. These tables are rebuilt. The format:
 
     "gangproof checkpoint 1\\n"    magic and format version
     8 bytes                       length of the header
-    header                        JSON: the spec's identity, sizes, first occurrences; see also `carried`
+    header                        JSON: the spec's identity, sizes, first occurrences, and perhaps the machine
     32 bytes                      SHA-256 of everything above
     sections                      starts, parents and children of each shard; seen, fired; then the states
     32 bytes                      SHA-256 of the sections
 
 Writing is atomic (temporary file, fsync, rename), and only replaces a checkpoint of the same machine that has no more
 states.
+
+checkpoint_machine.py says which files of earlier releases resume, which need a migration, and which are refused. Where
+an old file's states are valid but its header says too little, `read` checks them against today's program, or finds the
+events in them again.
 """
 
 from __future__ import annotations
@@ -32,17 +37,23 @@ from numpy.typing import NDArray
 
 from gangproof.runtime.errors import explain_platform
 from model.explore.kernels import context as c
-from model.explore.packing import PackedProgram, pack
+from model.explore.packing import PackedProgram
+from model.explore.search.checkpoint_machine import (
+    has_other_instance_numbers,
+    is_of,
+    is_same_call,
+    stored_parameters,
+    stored_program,
+    with_checks_of_0_8,
+)
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
 from model.language import Machine
 from model.language.machine.out_of_date import Note
 from model.language.storage import digest as digests
-from model.language.storage.carried import earlier_form, is_stamped, pack_machine, was_unpacked_from
-from model.language.storage.kept_checks import as_in_release_0_8
-from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning, present_parameters
-from model.language.terms.listed import listed
+from model.language.storage.carried import earlier_form, is_stamped, pack_machine
+from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning
 from model.results.errors import FileError
 
 with explain_platform("the model checker"):
@@ -147,7 +158,7 @@ def _check_replaced(path: Path, file: BinaryIO, search: Search | None) -> None:
     file.seek(0)
     try:
         header = _read_header(path, file)
-        other = _mismatch(header, search, _stored_program(header, search.program))
+        other = _mismatch(header, search, stored_program(header, search.program))
     except CheckpointError as error:
         raise CheckpointError(f"{error}; {kept}") from None
     if other is not None:
@@ -194,7 +205,7 @@ def _header(search: Search) -> dict[str, Any]:
     return {
         **identity(search.program),
         "carried": pack_machine(search.program.machine),
-        "only_options": True,
+        "only_options": True,  # see `has_other_instance_numbers`
         "shards": search.native.shards,
         "counts": search.counts,
         "expanded": search.expanded,
@@ -210,15 +221,11 @@ def identity(program: PackedProgram) -> dict[str, Any]:
     machine = program.machine
     return {
         "spec": machine.name,
-        "parameters": _parameters(machine),
+        "parameters": stored_parameters(machine),
         "machine": digests.digest(machine),
         "code": hashlib.sha256(f"{program.layout}{program.events}{sys.byteorder}".encode()).hexdigest(),
         "symmetry": program.canonical is not None,
     }
-
-
-def _parameters(machine: Machine) -> dict[str, Any]:
-    return {name: value if isinstance(value, int) else repr(value) for name, value in machine.parameters.items()}
 
 
 def short_digest(program: PackedProgram) -> str:
@@ -252,20 +259,28 @@ def read(path: Path, search: Search) -> None:
     try:
         with path.open("rb") as file:
             header = _read_header(path, file)
-            stored = _stored_program(header, search.program)
+            stored = stored_program(header, search.program)
             other = _mismatch(header, search, stored)
             if other is not None:
                 raise CheckpointError(f"{path} {other}")
             seen = np.empty(len(stored.events) // 64 + 1, np.uint64)
             _check_size(path, header, search, file, seen)
             _restore(path, file, header, search, seen)
-            has_other_checks = stored is not search.program
-            if (has_other_checks or "symmetry" not in header) and not _fits(search):
-                raise CheckpointError(f"{path} {_INCOMPATIBLE}")
-            if has_other_checks or _has_other_instances(header, stored.machine):
-                search.find_events_again()
+            _adapt_to_this_release(path, header, search, stored)
     except OSError as error:
         raise CheckpointError(f"the checkpoint {path} cannot be read: {error.strerror}") from None
+
+
+def _adapt_to_this_release(path: Path, header: dict[str, Any], search: Search, stored: PackedProgram) -> None:
+    """Make up for what the file of an earlier release lacks. ``stored`` is the program that has written it."""
+    has_checks_of_0_8 = stored is not search.program
+    is_of_first_release = "symmetry" not in header
+    # The headers of these two do not show that today's program stores states in the same way.
+    if (has_checks_of_0_8 or is_of_first_release) and not _has_consistent_states(search):
+        raise CheckpointError(f"{path} {_INCOMPATIBLE}")
+    # First occurrences refer to events and instances by their numbers.
+    if has_checks_of_0_8 or has_other_instance_numbers(header, stored.machine):
+        search.find_events_again()
 
 
 def machine_to_resume(path: Path, machine: Machine, words: Sequence[str] = ()) -> tuple[Machine, tuple[str, ...]]:
@@ -273,14 +288,14 @@ def machine_to_resume(path: Path, machine: Machine, words: Sequence[str] = ()) -
 
     If there is none, return ``machine``, for which `read` gives the reason. ``words`` are for `NeedsMigration`.
     """
-    if machine.bundled is None:
+    if machine.bundled is None:  # no upgrade changes a spec that is all the user's
         return machine, ()
     try:
         with path.open("rb") as file:
             header = _read_header(path, file)
     except (CheckpointError, OSError):
         return machine, ()
-    if _is_of(header, machine) or _before_renewal(header, machine):
+    if is_of(header, machine) or with_checks_of_0_8(header, machine):
         return machine, ()
     try:
         earlier = earlier_form(machine, header.get("carried"))
@@ -289,37 +304,9 @@ def machine_to_resume(path: Path, machine: Machine, words: Sequence[str] = ()) -
     if earlier is not None:
         old, release = earlier
         return old, (Note(earlier_spec_warning(path, release, "check it without the checkpoint")),)
-    if not is_stamped(header.get("carried")) and _is_same_call(header, machine):
+    if not is_stamped(header.get("carried")) and is_same_call(header, machine):
         raise NeedsMigration(path, "its states are not those of today's spec", words)
     return machine, ()
-
-
-def _is_same_call(header: dict[str, Any], machine: Machine) -> bool:
-    """A spec may have gained parameters since. The digest shows whether they make a difference."""
-    today = _parameters(machine)
-    return header["spec"] == machine.name and present_parameters(header["parameters"], today).items() <= today.items()
-
-
-def _is_of(header: dict[str, Any], machine: Machine) -> bool:
-    return was_unpacked_from(machine, header.get("carried")) or header["machine"] in digests.accepted_digests(machine)
-
-
-def _before_renewal(header: dict[str, Any], machine: Machine) -> Machine | None:
-    """Return the form that ``machine`` had in release 0.8.0, if the checkpoint is of that."""
-    earlier = as_in_release_0_8(machine)
-    return earlier if earlier and _is_of(header, earlier) and not _is_of(header, machine) else None
-
-
-def _stored_program(header: dict[str, Any], program: PackedProgram) -> PackedProgram:
-    """Return the program that has written the checkpoint. If it is not ``program``, it has the same states."""
-    earlier = _before_renewal(header, program.machine)
-    return program if earlier is None else pack(earlier, symmetry=program.canonical is not None)
-
-
-def _has_other_instances(header: dict[str, Any], machine: Machine) -> bool:
-    """Up to release 0.9.0, each integer between the options of a choice had an instance, and so a number."""
-    has_list = any(listed(choice, action) for action in machine.actions for choice in action.choices)
-    return has_list and not header.get("only_options")
 
 
 def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
@@ -341,12 +328,12 @@ def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
 def _mismatch(header: dict[str, Any], search: Search, stored: PackedProgram) -> str | None:
     """Why the checkpoint does not match ``search``, as text to follow the file name; None if it matches."""
     mine = identity(stored)
-    if not _is_same_call(header, stored.machine):
+    if not is_same_call(header, stored.machine):
         return f"is a checkpoint of {_describe(header)}, not of {_describe(mine)}"
-    if not _is_of(header, stored.machine):
+    if not is_of(header, stored.machine):
         return f"is stale: the spec {mine['spec']} has changed since it was written"
-    # Files of the first release have no "symmetry", and their "code" is a digest of generated code. `_fits` checks
-    # them.
+    # Files of the first release have no "symmetry", and their "code" is a digest of generated code.
+    # `_adapt_to_this_release` checks their states instead.
     if header["shards"] != search.native.shards or (
         "symmetry" in header and any(header[k] != mine[k] for k in ("code", "symmetry"))
     ):
@@ -354,7 +341,7 @@ def _mismatch(header: dict[str, Any], search: Search, stored: PackedProgram) -> 
     return None
 
 
-def _fits(search: Search) -> bool:
+def _has_consistent_states(search: Search) -> bool:
     """Whether the restored states are consistent with ``search``.
 
     They must be canonical under its symmetry, and include the initial states and all successors of expanded states.
