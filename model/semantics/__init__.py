@@ -9,8 +9,22 @@ cell's new value is the value assigned, or its old value plus all increments. As
 incrementing it, or leaving its domain is a fault: the step has no successor and is a violation.
 
 With ``in_order`` or ``then``, a step has several passes, and each reads what the earlier ones wrote. The rules above
-then apply to each pass in turn, and the domains are checked once, after the last. A false guard after writes disables
-the action, unless the writes that the guard depends on clash.
+then apply to each pass in turn, and the domains are checked once, after the last. A guard may follow writes:
+
+    free.next += size[victim]
+    then()
+    require(size[j] <= free)
+    free.next -= size[j]
+
+This guard reads ``free`` after the increment. If it is false, the action is disabled, and nothing is written.
+
+Two writes *clash* if one pass assigns a cell twice, or assigns and increments it. Had the first pass also assigned
+``free``, the guard would have no value to read. It then counts as true, so that it cannot hide the clash: unless
+another guard is false, the action is enabled, and firing it is a fault. A clash in writes that the guard does not
+depend on leaves its value as it is.
+
+Such a guard is stored as a `Definition`, with the writes before it. ``Definition.deciding`` has those that it depends
+on. `Semantics.state_of` makes them on a copy of the state, in which `Meanings` then reads the condition.
 
 A step that changes nothing counts for ``deadlock_free``, but not for fairness.
 """
@@ -151,14 +165,20 @@ class Semantics:
         return {Cell(variable, position): raw for variable, position, raw in cells if variable.is_local and raw}
 
     def state_of(self, definition: Definition, state: State, env: Environment) -> State | None:
-        """The state in which the body of ``definition`` is read, or None if the writes that it depends on clash."""
+        """The state in which a guard that follows writes is read: ``state`` after its ``deciding`` writes.
+
+        None if these clash, in which case `Meanings` takes the guard as true.
+        """
         result = self._run(definition, env, state, {})
         return None if isinstance(result, Fault) else result
 
     def _run(
         self, owner: Action | Definition, env: Environment, state: State, written: dict[int, Location]
     ) -> State | Fault:
-        """Make the writes of ``owner`` pass by pass. The result also has the local cells."""
+        """Make all writes of an action, or those that a guard depends on, pass by pass.
+
+        The result also has the local cells: those of variables that exist only within a step, and start at 0.
+        """
         if owner not in self._passes:
             self._passes[owner] = passes(self.machine, owner.updates if isinstance(owner, Action) else owner.deciding)
         for _, updates, turn in self._passes[owner]:
