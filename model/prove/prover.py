@@ -8,8 +8,14 @@ The cheap methods come first, and each answers what it can:
 4. Deeper inductions, and longer runs.
 
 These methods leave out *faulty* steps, which leave a range or write a cell twice. With ``used`` in ``range(4)``, they
-would prove ``used <= 3`` even if a step added 10. So a proof is *conditional* until no run is shown to have such a
-step, or until `unbounded` has repeated it without the ranges.
+would prove ``used <= 3`` even if a step added 10. So a proof is *conditional* at first. The two *fault claims* of
+`NO_FAULT`, `values_in_range` and `one_write_per_cell`, say that no run has such a step. A proof becomes final if:
+
+- both fault claims hold, by a proof or by a complete exploration; or
+- `Unbounded` repeats it with unbounded integers, so that it does not rest on a range that a step may leave.
+
+A proof that stays conditional is reported as UNKNOWN. The prover therefore tracks the fault claims even if the user has
+not selected them, but then shows them only if they are violated.
 
 A proof is VACUOUS if the *premise* of its property, the ``a`` of ``implies(a, b)``, is proved never to be true.
 """
@@ -135,11 +141,16 @@ class _Prover:
                 self._refuse(name)
         asked = {c.name for c in every if (c.name in properties if properties else not c.is_goal)}
         self._claims: Final = [c for c in every if c.name in asked or c.name in NO_FAULT]
-        self._unselected: Final = frozenset(NO_FAULT) - asked
-        self._postponed = self._unselected
-        """Lemmas for these can take minutes, so they are learned only if a selected proof needs them."""
+        self._unselected_fault_claims: Final = frozenset(NO_FAULT) - asked
+        self._postponed = self._unselected_fault_claims
+        """The claims for which no phase is run, though a search or an induction may answer them along with others.
+
+        Their lemmas can take minutes, so `_rule_out_faults` takes them up only if a selected proof needs them.
+        """
         self._explored: Exploration | None = None
-        self._repeated = Repeated(frozenset(), {}, {})
+        """The one exploration of states. It gives samples for lemmas and, if it is complete, rules out faults."""
+        self._without_ranges = Repeated(proved=frozenset(), unbounded={}, reasons={})
+        """What the latest repetition of the proofs with unbounded integers has shown."""
         self._left_out: Final = () if properties else tuple(p.name for p in machine.properties if p.name not in asked)
         self._open: Final = {c.name: c for c in self._claims}
         """The claims that have no answer yet."""
@@ -201,10 +212,10 @@ class _Prover:
         for claim in list(self._open.values()):
             self._answers[claim.name] = self._unknown(claim)
         for name in self._conditional():
-            self._answers[name] = self._for_want_of_ranges(self._answers[name])
-        rows = [c.name for c in self._claims if c.name not in self._unselected or c.name in self._faults()]
+            self._answers[name] = self._withdrawn(self._answers[name])
+        hidden = self._unselected_fault_claims.difference(self._faults())
+        rows = [claim.name for claim in self._claims if claim.name not in hidden]
         answers = (self._limits.apply_limits(self._with_premises(self._answers[name])) for name in rows)
-        proved_built_in = NO_FAULT if self._is_faultless() else tuple({ONE_WRITE} & self._repeated.proved)
         proof = Proof(
             spec=self._machine.name,
             parameters=dict(self._machine.parameters),
@@ -213,8 +224,8 @@ class _Prover:
             length=self._length,
             seconds=self._deadline.spent,
             warnings=self._machine.warnings,
-            proved_built_in=proved_built_in,
-            unbounded=self._repeated.unbounded if proved_built_in == (ONE_WRITE,) else {},
+            proved_built_in=self._proved_fault_claims(),
+            unbounded=self._unproved_range_ends(),
         )
         has_succeeded = proof.outcome in (Outcome.HOLDS, Outcome.VACUOUS)
         return self._with_dead_actions(proof, samples) if has_succeeded and samples else proof
@@ -229,30 +240,40 @@ class _Prover:
         return sightings.added_to(replace(proof, seconds=self._deadline.spent), dead)
 
     def _provable(self) -> list[Claim]:
+        """The open claims that the phases try to prove. A goal, a state to be reached, needs a run instead."""
         return [c for c in self._open.values() if not c.is_goal and c.name not in self._postponed]
 
     # ---- faulty steps
 
     def _rule_out_faults(self, phases: Callable[[], None], samples: int) -> None:
-        """Show that no proof rests on leaving out faulty steps, in the cheapest way that works."""
+        """Show that no proof rests on leaving out faulty steps, in the cheapest way that works.
+
+        Once a fault is found, the fault claims cannot both hold, and only the repetition without ranges can help.
+        """
+        # An exploration may find a fault, or be complete without one.
         if self._conditional() and not self._faults() and samples:
             with contextlib.suppress(SpecError):  # a state is too large for the explorer
                 self._explore(samples, NO_FAULT)
         self._repeat_without_ranges()
         if self._conditional() and self._postponed and not self._faults():
+            # The phases have not worked on the postponed claims. They run again for these, and keep earlier answers.
             self._postponed = frozenset()
             phases()
-            self._repeat_without_ranges()
+            self._repeat_without_ranges()  # if just one of them got a proof, its lemmas may be what was missing
 
     def _proofs(self) -> dict[str, Claimed]:
+        """The answers that are proofs, conditional or not. Only these have a depth of induction."""
         return {name: claimed for name, claimed in self._answers.items() if claimed.k is not None}
 
     def _faults(self) -> list[str]:
-        """The built-in properties that a step is known to violate."""
+        """The fault claims that a step is known to violate."""
         return [name for name in NO_FAULT if name in self._answers and self._answers[name].verdict.trace is not None]
 
     def _is_faultless(self) -> bool:
-        """Each of the two proofs leaves out the other's faults. Together they rule out a first fault."""
+        """Whether both fault claims hold.
+
+        The proof of each leaves out the other's faults. That is not circular: together they rule out a first fault.
+        """
         explored = self._explored
         return all(
             name in self._proofs() or (explored is not None and explored.verdict[name].outcome is Outcome.HOLDS)
@@ -261,21 +282,33 @@ class _Prover:
 
     def _conditional(self) -> list[str]:
         """The selected claims that are proved only of runs without a faulty step."""
-        settled = self._unselected | self._repeated.proved
+        settled = self._unselected_fault_claims | self._without_ranges.proved
         return [] if self._is_faultless() else [name for name in self._proofs() if name not in settled]
+
+    def _proved_fault_claims(self) -> tuple[str, ...]:
+        """Both, or only `one_write_per_cell`, which every proof without the ranges includes, or neither."""
+        if self._is_faultless():
+            return NO_FAULT
+        return (ONE_WRITE,) if ONE_WRITE in self._without_ranges.proved else ()
+
+    def _unproved_range_ends(self) -> dict[str, tuple[str, ...]]:
+        """By variable, the ends of its range that the proofs do without. Empty unless they rest on the repetition."""
+        rests_on_repetition = not self._is_faultless() and ONE_WRITE in self._without_ranges.proved
+        return self._without_ranges.unbounded if rests_on_repetition else {}
 
     def _repeat_without_ranges(self) -> None:
         if not self._conditional():
             return
         self._tell("repeating the proofs without the ranges")
         try:
-            self._repeated = Unbounded(self._machine, self._deadline).repeat(list(self._proofs().values()))
+            self._without_ranges = Unbounded(self._machine, self._deadline).repeat(list(self._proofs().values()))
         except OutOfTime:
             self._deadline.check()  # z3 gave up, which proves nothing
 
-    def _for_want_of_ranges(self, claimed: Claimed) -> Claimed:
+    def _withdrawn(self, claimed: Claimed) -> Claimed:
+        """Turn a proof that has stayed conditional into UNKNOWN, and say what it lacks."""
         missing = " and ".join(name for name in NO_FAULT if name not in self._proofs())
-        how = self._repeated.reasons.get(claimed.verdict.name, f"needs a proof of {missing}")
+        how = self._without_ranges.reasons.get(claimed.verdict.name, f"needs a proof of {missing}")
         how += f"; {self._ended_by}" if self._ended_by is not None else ""
         return Claimed(replace(claimed.verdict, outcome=Outcome.UNKNOWN, how=how), seconds=claimed.seconds)
 
