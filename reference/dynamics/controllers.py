@@ -8,6 +8,10 @@ A scheduler sees only the pods that exist, and two things keep a controller from
 A pod that is not late, or no longer, is due. For example, two Jobs of three pods share a quota of four pods. All six
 are due, and the controllers race. If each creates two, neither gang is ever complete.
 
+A gang's *hold* is the reason why the scheduler does not consider it. A transient hold only says that pods are missing,
+for one of the two causes above, and ends when they are created. Any other hold, such as a scheduling gate, lasts in
+every run, and only then is the gang *held* (`is_held`). Its pods may still be created, and use up a quota.
+
 ``progress.py`` decides when a workload can finish, and ``pod_loss.py`` how its controller reacts to an eviction.
 """
 
@@ -22,11 +26,12 @@ from reference.cluster import (
     Caveat,
     Reason,
     ReasonCode,
+    Resources,
 )
 from reference.dynamics.admission import Admission
 from reference.dynamics.events import Event, Step
 from reference.dynamics.pod_loss import PodLosses
-from reference.dynamics.pods import Labels, is_held, refreshed
+from reference.dynamics.pods import Labels, is_held, is_transient, refreshed
 from reference.dynamics.progress import Progress
 from reference.dynamics.scheduler import Scheduler
 from reference.dynamics.stages import Stages, follows_completion, not_due
@@ -125,6 +130,7 @@ class Controllers:
     # ResourceQuotas
 
     def _trying(self, state: State) -> list[DuePods]:
+        """Return the due pods of the controllers that are not backing off."""
         return [pods for pods in self.due(state) if pods.gang.name not in state.backing_off]
 
     def refused(self, state: State) -> frozenset[str]:
@@ -141,7 +147,11 @@ class Controllers:
         return list(dict.fromkeys(able))
 
     def competing(self, state: State) -> list[str]:
-        """Return the gangs that race for the room of a ResourceQuota. It is empty if the order does not matter."""
+        """Return the gangs that race for the room of a ResourceQuota. Callers try each as the next to get a pod.
+
+        It is empty if each gang gets the same pods in any order, or if no rival can waste the room that it wins. Such a
+        race is not explored, and ``create`` serves the oldest gang first.
+        """
         due = self._trying(state)
         if len({pods.gang.name for pods in due}) < 2:
             return []
@@ -152,8 +162,14 @@ class Controllers:
         if created_alone == created_in_turn:
             return []
         rivals = {pods.gang.name: pods.gang for pods in able if self._admission.quotas_of(pods.gang.name)}
-        is_risky = any(is_held(gang) or self._workloads[gang.workload].is_interdependent for gang in rivals.values())
-        return list(rivals) if len(rivals) > 1 and is_risky else []
+        return list(rivals) if len(rivals) > 1 and any(map(self._may_waste_quota, rivals.values())) else []
+
+    def _may_waste_quota(self, gang: Gang) -> bool:
+        """Return whether its pods may keep quota without doing work: they are never scheduled, or need the others.
+
+        Otherwise each pod is useful alone. However such gangs split a quota, none is left with a useless part.
+        """
+        return is_held(gang) or self._workloads[gang.workload].is_interdependent
 
     def create(self, state: State, only: str = "") -> State:
         """Create the pods that are due and that the quotas admit, or one such pod of the gang ``only``."""
@@ -161,6 +177,22 @@ class Controllers:
         if not due:
             return state
         room = self._admission.room(state)
+        created = self._take_room(state, due, room, only)
+        gangs = {pods.gang.name: pods.gang for pods in due}
+        grown = [_with_new_pods(gangs[name], new) for name, new in created.items()]
+        # A gang that gets no pod may need a new hold too: it waited for its pods to be due, and now waits for a quota.
+        passed_over = [gang for name, gang in gangs.items() if name not in created]
+        outdated = [gang for gang in passed_over if _awaits_pods_without_refusal(gang)]
+        state = state.with_gangs([self._with_present_hold(gang, room) for gang in (*grown, *outdated)])
+        if not created:
+            return state
+        steps = [_creation_step(name, new.total()) for name, new in created.items()]
+        return replace(state, steps=(*state.steps, *steps), is_idle=False)
+
+    def _take_room(
+        self, state: State, due: list[DuePods], room: dict[str, Resources], only: str
+    ) -> dict[str, Counter[str]]:
+        """Return the pods that the quotas admit, by gang and task group, and subtract them from ``room``."""
         created: dict[str, Counter[str]] = {}
         for gang, group, wanted in due:
             if gang.name in state.backing_off or (only and (gang.name != only or created)):
@@ -168,20 +200,11 @@ class Controllers:
             count = self._admission.take(room, gang.name, group, 1 if only else wanted)
             if count:
                 created.setdefault(gang.name, Counter())[group] = count
+        return created
 
-        changed = []
-        for name in dict.fromkeys(pods.gang.name for pods in due):
-            gang, new = state.gangs[name], created.get(name, Counter())
-            hold = gang.status.hold
-            has_outdated_hold = hold is not None and hold.code is not ReasonCode.QUOTA and not is_held(gang)
-            if new or has_outdated_hold:
-                gang = replace(gang, waiting=Counter(gang.waiting) + new, uncreated=Counter(gang.uncreated) - new)
-                changed.append(refreshed(gang, self._labels, self._admission.refusal(room, gang) or _NOT_DUE))
-        state = state.with_gangs(changed)
-        if not created:
-            return state
-        steps = [_creation_step(name, new.total()) for name, new in created.items()]
-        return replace(state, steps=(*state.steps, *steps), is_idle=False)
+    def _with_present_hold(self, gang: Gang, room: dict[str, Resources]) -> Gang:
+        """Lift the transient hold of a gang that has enough pods. Otherwise make it say why pods are missing now."""
+        return refreshed(gang, self._labels, self._admission.refusal(room, gang) or _NOT_DUE)
 
     def refusals(self, state: State) -> Iterator[tuple[str, Reason]]:
         """Yield the gangs whose due pods a ResourceQuota refuses, or whose pods wait for other replicated jobs."""
@@ -196,6 +219,16 @@ class Controllers:
             reason = self._admission.refusal(room, pods.gang)
             if reason:
                 yield pods.gang.name, reason
+
+
+def _with_new_pods(gang: Gang, new: Counter[str]) -> Gang:
+    return replace(gang, waiting=Counter(gang.waiting) + new, uncreated=Counter(gang.uncreated) - new)
+
+
+def _awaits_pods_without_refusal(gang: Gang) -> bool:
+    """Return whether a gang has a transient hold that does not blame a ResourceQuota."""
+    hold = gang.status.hold
+    return hold is not None and is_transient(hold) and hold.code is not ReasonCode.QUOTA
 
 
 def _creation_step(gang: str, count: int) -> Step:
