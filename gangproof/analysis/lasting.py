@@ -20,7 +20,7 @@ from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.rules import Rules
-from reference.cluster import Cluster
+from reference.cluster import Cluster, Effect
 from reference.errors import sample
 
 _MAX_SHAPES: Final = 4
@@ -100,7 +100,7 @@ class _Prover:
         return f"each shape starts on the idle cluster, and {reason}; by induction, all gangs start"
 
     def _no_deadlock(self, lone_gangs_too: bool) -> str:
-        if not self._may_be_partial and self._verified(Question.DEADLOCK, self._pairs, _LIKELY_STATES).rests_on_rule:
+        if not self._may_be_partial and self._places_whole_gangs():
             return "no gang is ever partly placed"
         if not lone_gangs_too and self._arrivals.admits_one_at_a_time():
             return "no gang is admitted while another lacks pods"
@@ -109,6 +109,11 @@ class _Prover:
         if self._arrivals.blocked_gangs(1 if lone_gangs_too and is_mixed else 2) == {}:
             return "by counting, any number of partly placed gangs leave room for one of them to continue"
         return ""
+
+    def _places_whole_gangs(self) -> bool:
+        """What we do not model, such as Volcano's action shuffle, may evict a part of a gang that was placed whole."""
+        result = self._verified(Question.DEADLOCK, self._pairs, _LIKELY_STATES)
+        return result.rests_on_rule and not any(Effect.EVICTS in caveat.effects for caveat in result.caveats)
 
     @cached_property
     def _may_be_partial(self) -> bool:
@@ -130,8 +135,7 @@ class _Prover:
     @cached_property
     def _may_crowd(self) -> bool:
         copies = self._arrivals.with_copies(dict.fromkeys(self._arrivals.shapes, 1))
-        rules = self._rules_of(Inventory(copies))
-        return rules.copies_may_run_in_part()
+        return self._rules_of(Inventory(copies)).copies_may_run_in_part()
 
     def _verified(self, question: Question, copies: Mapping[str, int], states: int = _MAX_STATES) -> Result:
         key = question, tuple(copies.items())
@@ -146,7 +150,9 @@ class _Prover:
 
     @cached_property
     def _rules(self) -> Rules:
-        return self._rules_of(Inventory(self._arrivals.with_copies(self._pairs)))
+        """These must see every shape, since even the smallest may have the priority that evicts the others."""
+        copies = dict.fromkeys(self._arrivals.shapes, 1) | self._pairs
+        return self._rules_of(Inventory(self._arrivals.with_copies(copies)))
 
     def _enforces_maxima(self) -> bool:
         queues = self._arrivals.idle.queues
