@@ -1,7 +1,7 @@
 """The columns that we do not read and that change no answer. ``unread_columns`` has the rule that uses them.
 
-A name belongs here only if it is harmless in every meaning that people give it. So ``type``, ``size`` and ``nodes`` are
-missing. Case, spaces and underscores do not matter.
+A name belongs here only if it is harmless in every meaning that people give it. So ``type``, ``size`` and ``number``
+are missing. Case, spaces and underscores do not matter.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from reference.parsing.unread_columns import column_keys
 
 _OF_ANY_TABLE: Final = column_keys(
     """
-    # no nr number row index idx id uid uuid name display_name title
+    row index idx id uid uuid name display_name title
     note notes comment comments remark remarks description desc details memo
     email e-mail contact url link ticket jira cost_center currency
     date timestamp created created_at created_by creation_time creation_timestamp updated updated_at modified
@@ -29,7 +29,7 @@ OF_JOBS: Final = _OF_ANY_TABLE | column_keys(
     exit_code exit_status return_code result error message
     cost price gpu_hours cpu_hours gpu_time cpu_time gpu_util gpu_utilization cpu_util cpu_utilization
     arrival arrival_s arrival_ms arrival_time submit submitted submit_time submit_date submitted_at submission_time
-    start started start_time started_at end ended end_time ended_at finished finish_time finished_at completed_at
+    start start_time started_at end end_time ended_at finish_time finished_at completed_at
     duration duration_s duration_ms runtime run_time elapsed wait wait_time queue_time
     """
 )
@@ -45,7 +45,7 @@ OF_WAITING_JOBS: Final = column_keys("requested_s requested_ms time_limit wallti
 
 OF_LOGS: Final = column_keys(
     """
-    state status job_state job_status phase reason node_list node_name host hostname
+    state status job_state job_status phase reason started ended finished node_list node_name host hostname
     policy seed start_ms end_ms wait_ms queued_ms completion_ms bounded_slowdown restarts preemptions
     """
 )
@@ -73,10 +73,8 @@ OF_POOLS: Final = column_keys("pool node_pool node_group partition cluster")
 
 OF_OPENB: Final = column_keys("qos pod_phase")
 
-OF_HELIOS: Final = column_keys(
-    "user jobname type state queue gpu_time fail_time stop_time mem_per_pod_GB shared_mem_per_pod"
-)
-"""With those of Acme. Their ``queue`` is the wait."""
+OF_HELIOS: Final = column_keys("user jobname type state queue gpu_time fail_time stop_time shared_mem_per_pod")
+"""With those of Acme. Their ``queue`` is the wait, and shared memory is a part of a pod's memory."""
 
 OF_SACCT: Final = column_keys(
     """

@@ -5,7 +5,8 @@
 
 Here ``name`` and ``gpus`` are read, and ``owner`` is on our list. ``replicas`` is neither, so the answer is UNKNOWN
 until the user maps it, or lists it with ``--column ignore=replicas``. What a name resembles decides nothing, because
-``weights`` may be harmless and ``tp`` may multiply a job's size. A column without any value says nothing.
+``weights`` may be harmless and ``tp`` may multiply a job's size. A column without any value says nothing, and
+neither does a ``number`` that only counts the rows. With other values, it may say how many nodes or pods a row has.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ UNREAD_COLUMN: Final = "unread column"
 _NO_VALUE: Final = frozenset({"", "-", "none", "<none>", "null", "(null)", "nan", "na", "n/a", "[]"})
 _SEPARATORS: Final = re.compile(r"[\s_.,:=()-]")
 _INDEX_OF_PANDAS: Final = "unnamed0"
+_ROW_NUMBERS: Final = frozenset({"#", "no", "nr", "number"})
 
 
 def column_key(name: str) -> str:
@@ -63,11 +65,20 @@ def unread_columns(
         if not (column in read or is_index or column_key(name) in harmless):
             suspects[index] = name
     empty = set(suspects)
-    for _, cells in rows if suspects else ():
-        empty -= {index for index in empty if index < len(cells) and cells[index].lower() not in _NO_VALUE}
+    for position, (_, cells) in enumerate(rows if suspects else ()):
+        empty -= {
+            index for index in empty if index < len(cells) and _has_value(suspects[index], cells[index], position)
+        }
         if not empty:
             break
     return list(dict.fromkeys(name for index, name in suspects.items() if index not in empty))
+
+
+def _has_value(column: str, cell: str, position: int) -> bool:
+    if cell.lower() in _NO_VALUE:
+        return False
+    is_row_number = column_key(column) in _ROW_NUMBERS and cell in (str(position), str(position + 1))
+    return not is_row_number
 
 
 def unread_warnings(

@@ -27,6 +27,7 @@ _HELIOS: Final = {
     "members": Column("node_num"),
     "total_gpus": Column("gpu_num"),
     "total_cpus": Column("cpu_num"),
+    "memory": Column("mem_per_pod_GB", "GB"),
     "queue": Column("vc"),
 }
 _SPOT: Final = {

@@ -31,7 +31,7 @@ NOT_READ = {
     "replicas": 2, "memebrs": 2, "workers": 2, "tp": 2, "# Nodes": 2, "pods": 2, "array": "1-4", "min_available": 1,
     "priority": 7, "qos": "high", "cores": 40, "Memory (GB)": 300, "vram": 80, "disk": 900, "tokens/s": 3.5,
     "rack": "n2", "partition": "gpu", "constraint": "ib", "exclusive": "yes", "depends_on": "b", "deadline": 5,
-    "weights": "base.pt", "副本": 2,
+    "weights": "base.pt", "number": 4, "gpu_memory": 80, "副本": 2,
 }  # fmt: skip
 MAPPINGS = {"usual": {}, "mapped": {"gpus": "n", "name": "job", "arrival": "at:s", "duration": "run:s"}}
 
@@ -78,6 +78,27 @@ def test_bookkeeping_gets_no_doubt(function, mapping):
         "team": "x",
     }
     assert not answer(function, mapping, more)[0].doubts
+
+
+@pytest.mark.parametrize("column", ["#", "No.", "number"])
+@pytest.mark.parametrize(("cells", "is_decided"), [((1, 2, 3), True), ((0, 1, 2), True), ((4, 8, 16), False)])
+def test_a_number_is_harmless_only_if_it_counts_the_rows(column, cells, is_decided):
+    rows = [{"gpus": 8, column: cell} for cell in cells]
+    assert bool(gangproof.place(rows, nodes="3:gpu=8")) is is_decided
+    assert bool(gangproof.place([{"gpus": 8}] * 4, nodes=rows)) is is_decided
+
+
+@pytest.mark.parametrize("column", ["started", "ended", "finished"])
+def test_a_job_that_may_no_longer_wait_is_in_doubt(column):
+    assert gangproof.schedule([{"gpus": 8, column: "yes"}, {"gpus": 8, column: "no"}], nodes="1:gpu=8").doubts
+
+
+def test_acmes_memory_is_read(tmp_path):
+    head, row = ACME.splitlines()[:2]
+    (tmp_path / "log.csv").write_text(f"{head},mem_per_pod_GB,shared_mem_per_pod\n{row},1000.0,100.0\n")
+    for memory, started in [("memory=2Ti", 1), ("memory=512Gi", 0), ("cpu=128", 1)]:
+        result = gangproof.schedule(tmp_path / "log.csv", "first-fit", nodes=f"1:gpu=8,{memory}")
+        assert (len(result.placement.admitted), result.doubts) == (started, {})
 
 
 def test_a_mapping_reads_the_rules_of_a_gang_as_their_usual_columns_do():
