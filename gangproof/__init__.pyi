@@ -25,9 +25,9 @@ from .designs.stepping import run as run
 from .designs.stepping import show as show
 from .designs.sweeps.api import sweep as sweep
 from .designs.walks import simulate as simulate
+from .inputs.api import load as load
 from .inputs.example import example as example
 from .inputs.example import examples as examples
-from .inputs.loading import load as load
 from .output.answer import to_json as to_json
 from .placements.allocation.api import allocation_curves as allocation_curves
 from .placements.compare.api import compare as compare

@@ -8,12 +8,13 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import Seconds, cluster_input, system_option, without_default_limits
+from gangproof.commands.options import Seconds, cluster_input, system_option, table_options, without_default_limits
 from gangproof.commands.terminal import print_result
 
 
 @click.command("what-if")
 @cluster_input
+@table_options
 @click.option("--submit", multiple=True, metavar="FILE", help="Manifests of new workloads; may be repeated.")
 @click.option(
     "--patch",
@@ -58,6 +59,7 @@ def command(
     """Say what happens if you submit a manifest, apply a patch, or add or drain nodes, and when a gang starts.
 
     INPUT is a snapshot, or files or directories of manifests. Nothing is applied to a cluster.
+    About a table of jobs, ask only for --gang.
 
     Exit status: 0 the gangs start now and no change makes anything worse; 1 otherwise; 2 bad input; 3 unknown.
     """

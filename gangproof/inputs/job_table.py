@@ -79,12 +79,14 @@ def paths_with_table(
     """Return the paths of any inputs, for a function that reads only files. Use it within ``pipes_read_once``."""
     pieces = [piece for source in inputs for piece in pieces_of(source)]
     whole = with_given_table(pieces[0] if len(pieces) == 1 else pieces, nodes, columns, system)
-    if not isinstance(whole, JobTable):
-        return paths_of(whole)
-    if whole.is_slurm:
+    return paths_of([_name_of_table(piece) if isinstance(piece, JobTable) else piece for piece in pieces_of(whole)])
+
+
+def _name_of_table(table: JobTable) -> str:
+    if table.is_slurm:
         raise UsageError("Slurm's scheduler is not modelled; give its outputs to compare, place or schedule")
-    cluster = replace(whole.cluster, system=whole.cluster.system or _POLICY_WITHOUT_CLUSTER)
-    return [name_of_cluster(cluster, whole.warnings)]
+    cluster = replace(table.cluster, system=table.cluster.system or _POLICY_WITHOUT_CLUSTER)
+    return name_of_cluster(cluster, table.warnings)
 
 
 # The functions below import the readers of traces, which manifests need not load.

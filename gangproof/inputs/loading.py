@@ -85,17 +85,18 @@ def asks_ray(source: Input, system: str | None, policy: str | None = None) -> bo
 
 
 @pipes_read_once()
-def load(
-    *paths: Input, system: str | None = None, gang_seed: int = 1, shared_gpus: bool = False, single_pods: bool = False
+def load_manifests(
+    source: Input,
+    *,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    single_pods: bool = False,
 ) -> LoadResult:
-    """Read files, directories, ``-`` (standard input) or Kubernetes objects into a ``cluster``, with ``warnings``.
-
-    The pods of an openb list are grouped into gangs by ``gang_seed``, unless ``single_pods`` is set. Their shares of a
-    GPU are rounded up, unless ``shared_gpus`` is set.
-    """
+    """Read any input but a table of jobs. The options are those of ``gangproof.load``."""
     check_system(system)
     return reference.manifests.load(
-        paths_of(paths), gang_seed=gang_seed, shared_gpus=shared_gpus, single_pods=single_pods, system=system
+        paths_of(source), gang_seed=gang_seed, shared_gpus=shared_gpus, single_pods=single_pods, system=system
     )
 
 
@@ -152,7 +153,7 @@ def reading(
         with pipes_read_once():
             paths = paths_of(source)
             with recognising_ray(paths, system):
-                source = load(paths, system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+                source = load_manifests(paths, system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
     elif (system is not None or gang_seed != 1 or shared_gpus) and not isinstance(source, JobTable):
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
     cluster, warnings = (normalised(source), ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
@@ -195,7 +196,7 @@ def paths_of(source: object) -> list[str]:
         elif isinstance(piece, LoadResult):
             paths += _paths_of_loaded(piece)
         elif rows_of(piece) is not None:
-            raise UsageError("a table of jobs cannot stand here; pass it to a function such as compare, with `nodes`")
+            raise UsageError("a table of jobs can only be the main input; here, give Kubernetes objects or their files")
         elif not isinstance(piece, Mapping):
             kinds = "a path, a Cluster, Kubernetes objects, or jobs as a DataFrame or a list of dictionaries"
             raise UsageError(f"this {type(piece).__name__} is no input; give {kinds}")

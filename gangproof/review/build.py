@@ -97,7 +97,7 @@ class Review:
         if self.timeout or (self.draws and self.draws.outcome is DrawsOutcome.UNKNOWN):
             return False
         return self.placed.proven and all(
-            check.is_drawn or check.outcome is not Outcome.UNKNOWN for check in self.checks
+            check.is_drawn or check.has_no_gangs or check.outcome is not Outcome.UNKNOWN for check in self.checks
         )
 
     @property

@@ -16,6 +16,7 @@ from reference.cluster import Cluster
 from reference.dynamics.events import Step as ClusterStep
 from reference.errors import sample
 
+NO_GANGS: Final = "no gangs"
 MAX_CHARTED: Final = 8
 """A trace follows this many gangs. With more nodes than this, it adds up their pods."""
 _STATES: Final = {
@@ -41,13 +42,17 @@ class Check:
     """Whether the result is about drawn workloads, and not about the gangs of the input."""
     has_passed: bool = False
     """Whether drawn workloads have tested it without a violation. That is no proof, so its outcome is UNKNOWN."""
+    has_no_gangs: bool = False
+    """Whether there was nothing to judge, on one side of a comparison. Its outcome is UNKNOWN too."""
 
     def __bool__(self) -> bool:
         return self.outcome is Outcome.HOLDS
 
     @property
     def word(self) -> str:
-        """The outcome as the answer shows it, which may also be ``passed``."""
+        """The outcome as the answer shows it, which may also be ``passed`` or ``no gangs``."""
+        if self.has_no_gangs:
+            return NO_GANGS
         return "passed" if self.has_passed else self.outcome.value
 
     @property

@@ -46,11 +46,11 @@ class Reviewed(Answer):
 
     @property
     def rows(self) -> list[Row]:
-        """A row for each check. After drawn workloads, a verdict may be ``passed``."""
+        """A row for each check. A verdict may also be ``passed``, after drawn workloads, or ``no gangs``."""
         return [
             {
                 "question": check.result.question.value,
-                "verdict": "passed" if check.has_passed else check.result.verdict.value,
+                "verdict": check.word if check.has_passed or check.has_no_gangs else check.result.verdict.value,
                 "violations": len(check.result.violations),
                 "gangs": " ".join(check.result.gangs),
                 "summary": check.summary,

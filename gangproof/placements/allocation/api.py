@@ -12,7 +12,7 @@ from itertools import accumulate
 
 from gangproof.inputs.job_table import with_given_table
 from gangproof.inputs.kinds import Nodes
-from gangproof.inputs.loading import Input, load, policy_name, reading
+from gangproof.inputs.loading import Input, load_manifests, policy_name, reading
 from gangproof.placements.allocation.answer import AllocationCurves
 from gangproof.placements.compare.contenders import Row, with_common_rules
 from gangproof.placements.compare.workloads import Shapes, at_most, draw_shapes
@@ -66,7 +66,7 @@ def allocation_curves(
     names = [policy_name(each) for each in (given if isinstance(given, Iterable) else [given])]
     cluster = with_given_table(cluster, nodes, columns, None)
     if not isinstance(cluster, Cluster | LoadResult):
-        cluster = load(cluster, shared_gpus=True, single_pods=True)
+        cluster = load_manifests(cluster, shared_gpus=True, single_pods=True)
     with reading(cluster, None, uses_order=False) as loaded:
         gpu = gpu_resource(loaded.cluster.nodes) or "gpu"
         capacity = sum(node.capacity.amount(gpu) for node in loaded.cluster.nodes)

@@ -43,7 +43,7 @@ def what_if_document(result: WhatIf, *, verbose: bool = False) -> Iterator[Block
     yield paragraphs(_harms(result, verbose))
     if changed:
         yield effect_list(changed, verbose=verbose) if changed.effects else _NO_EFFECT
-    if _needs_help(result):
+    if result.has_manifests and _needs_help(result):
         yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])
     yield doubt_list(changed, caveats) if changed else caveat_list(result.caveats, caveats)
     yield validation_line(result.has_unapplied_manifests)

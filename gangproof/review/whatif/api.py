@@ -9,13 +9,15 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof.analysis.editing.source import Documents
+from gangproof.analysis.editing.source import Documents, Source
 from gangproof.analysis.eviction_loops import eviction_loops
 from gangproof.analysis.losses import lost_in, uncertain_losses
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
 from gangproof.inputs.in_memory import is_given
-from gangproof.inputs.loading import Input, check_system, paths_of, recognising_ray
+from gangproof.inputs.job_table import paths_with_table
+from gangproof.inputs.kinds import Nodes
+from gangproof.inputs.loading import Input, check_system, load_manifests, paths_of, recognising_ray
 from gangproof.inputs.objects import name_of_objects
 from gangproof.review.change import Change
 from gangproof.review.fixes.forecast import Forecast
@@ -44,6 +46,10 @@ if TYPE_CHECKING:
 
 TIME_LIMIT = DefaultLimit(30)
 _MAY_BE_PENDING = "may be pending"
+_NO_MANIFESTS = (
+    "what-if changes a cluster by editing its Kubernetes objects, and this input has none; "
+    "give those, or make the change in a copy and review both"
+)
 
 
 @with_checked_limits
@@ -51,6 +57,8 @@ _MAY_BE_PENDING = "may be pending"
 @shows_progress()
 def what_if(
     *paths: Input,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
     submit: Input = (),
     patches: Input = (),
     add_nodes: Mapping[str, int] | None = None,
@@ -67,6 +75,7 @@ def what_if(
 ) -> WhatIf:
     """Say what happens to a snapshot if manifests are submitted, objects are patched, or nodes are added or drained.
 
+    The changes edit manifests. So about a table or a ``Cluster``, ask only for ``gangs``.
     ``add_nodes`` gives the number of copies of each node, and ``drain`` the nodes to remove, by name or ``key=value``.
     A node to add can also be a file with a Node manifest.
     A patch is ``FILE`` or ``KIND/NAME=FILE``. The ``gangs`` also get the work that they wait for, and a start time if
@@ -77,7 +86,7 @@ def what_if(
     set ``time_limit``.
     """
     check_system(system)
-    inputs, drained, asked = paths_of(paths), _texts(drain), _texts(gangs)
+    inputs, drained, asked = paths_with_table(paths, nodes, columns, system), _texts(drain), _texts(gangs)
     manifests, files = (paths_of(given) if is_given(given) else [] for given in (submit, patches))
     if isinstance(durations, Mapping):
         durations = name_of_objects([durations], "durations")
@@ -86,6 +95,8 @@ def what_if(
     check_outputs((output, OutputKind.PAGE))
     with total_limit(chosen_total(total_time_limit, time_limit), time_limit):
         source = _snapshot(inputs, system, only_submits=bool(manifests) and not (is_changed or output))
+        if (is_changed or manifests) and not source.has_settings:
+            raise InputError(_NO_MANIFESTS, "", inputs[0])
         found = changed(source, manifests, files, add_nodes or {}, drained, System(system) if system else None)
         known = Durations(found.after, None if durations is None else os.fspath(durations))
         named = _gangs_named(found.cluster, asked)
@@ -120,6 +131,7 @@ def what_if(
         warnings=warnings,
         may_wait=may_wait,
         no_evictions=no_evictions,
+        has_manifests=source.has_settings,
     )
 
 
@@ -134,11 +146,15 @@ def _snapshot(inputs: Sequence[str], system: str | None, *, only_submits: bool) 
     """If manifests are only submitted, the cluster is built once, together with them."""
     with recognising_ray(inputs, system):
         source = Documents.parse(inputs)
+        if not source.has_settings:
+            loaded = load_manifests(inputs, system=system)
+            for warning in loaded.warnings:
+                source.collection.notices.add_general(str(warning))
+            return Source(source.collection, source.paths, loaded.cluster)
         if not (only_submits and source.collection.nodes):
             source = source.assembled(System(system) if system else None)
-    if not source.has_settings or not source.collection.nodes:
-        advice = "give Kubernetes objects or their files, which `gangproof snapshot` makes"
-        raise InputError(f"what-if edits the manifests of a cluster and its nodes; {advice}", "", inputs[0])
+    if not source.collection.nodes:
+        raise InputError("the input has no Node: add the output of `kubectl get nodes -o yaml`", "", inputs[0])
     return source
 
 

@@ -89,6 +89,8 @@ class WhatIf(AboutCluster):
     warnings: tuple[str, ...]
     unanswered: tuple[str, ...] = ()
     """New objects that may have pods without an answer: those of another scheduler, or of a kind that is not read."""
+    has_manifests: bool = True
+    """False for a table or a native cluster, which no change can edit."""
     may_wait: bool = False
     no_evictions: bool = False
     snapshot: Cluster = field(kw_only=True, repr=False)
@@ -143,7 +145,7 @@ class WhatIf(AboutCluster):
 
 def _may_hide_regression(comparison: Changes) -> bool:
     before, after = (
-        {each.result.question: each.result.verdict for each in side.checks}
+        {each.result.question: each.result.verdict for each in side.checks if not each.has_no_gangs}
         for side in (comparison.before, comparison.after)
     )
     if comparison.after.timeout or Verdict.UNKNOWN in after.values():

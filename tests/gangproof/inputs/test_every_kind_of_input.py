@@ -47,6 +47,8 @@ ANSWERS = {
     "compare_over_time": lambda *given, **options: len(_simulated(gangproof.compare_over_time, *given, **options).rows),
     "explain_pending": lambda *given, **options: len(gangproof.explain_pending(*given, **options).pending),
     "review_cluster": lambda *given, **options: bool(gangproof.review_cluster(*given, **options)),
+    "load": lambda *given, **options: len(gangproof.load(*given, **options).cluster.applications) // 2,
+    "what_if": lambda *given, **options: gangproof.what_if(*given, gangs=["ml/second"], **options).exit_status,
     "lint": lambda *given, **options: bool(gangproof.lint(*given, **options)),
 }
 """Each gives 1 for one node with room for one of two jobs."""
@@ -91,6 +93,14 @@ def test_load_and_what_if_take_each_kind_of_manifests(manifests):
     assert gangproof.load(cluster).cluster == cluster
     with pytest.raises(gangproof.UserError, match="Kubernetes objects"):
         gangproof.what_if(cluster, drain=["n1"])
+
+
+@pytest.mark.extended
+def test_a_loaded_table_keeps_its_scheduler_and_its_doubts():
+    one, both = (gangproof.load(rows, nodes="1:gpu=8") for rows in (ROWS[:1], ROWS))
+    assert gangproof.review_cluster(one, both).review.placed.policy == "kubernetes"
+    doubtful = gangproof.load([{"name": "a", "gpus": 1, "replicas": 9}], nodes="1:gpu=8")
+    assert gangproof.schedule(doubtful).exit_status == gangproof.what_if(doubtful, gangs=["a"]).exit_status == 3
 
 
 @pytest.mark.parametrize("function", [gangproof.review_cluster, gangproof.explain_pending])

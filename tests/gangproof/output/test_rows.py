@@ -133,6 +133,8 @@ def test_charts_begin_at_the_first_arrival(run):
 
 
 SCRIPT = """
+from pathlib import Path
+
 import gangproof
 
 study = gangproof.compare_over_time(None, ["easy", "kueue"], trace="jobs.csv", nodes="4:gpu=8")
@@ -146,11 +148,20 @@ gpus += sum(row["allocated_gpus"] for row in gangproof.allocation_curves("cluste
 states: int = sum(row["distinct_states"] for row in gangproof.sweep("gang", {"apps": [1, 2]}).rows)
 checked = gangproof.check("reservation", quota=gangproof.Between(1, 3))
 states += sum(row["quota"] for row in [*checked.rows, *checked.rows(time_limit=5)])
+
+jobs = [{"name": "train", "gpus": 8}]
+objects = [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1"}}]
+table = gangproof.load(jobs, nodes=[{"gpus": 8}], columns={"ignore": "lr"})
+cluster: gangproof.Cluster = gangproof.load(["queues.yaml", Path("jobs.yaml")], objects).cluster
+status: int = gangproof.what_if(jobs, nodes="4:gpu=8", gangs=["train"], durations={"*": "1h"}).exit_status
+status += gangproof.what_if(cluster, gangs=["train"]).exit_status + gangproof.compare(table).exit_status
+status += gangproof.lint(objects).exit_status + gangproof.explain_pending(jobs, nodes=cluster).exit_status
+holds: bool = bool(gangproof.review_cluster("queues.yaml", nodes="4:gpu=8")["no_deadlock"])
 """
 
 
 @pytest.mark.slow
-def test_a_script_with_rows_passes_a_strict_type_check(tmp_path):
+def test_a_script_with_inputs_and_rows_passes_a_strict_type_check(tmp_path):
     (tmp_path / "study.py").write_text(SCRIPT)
     command = [sys.executable, "-m", "mypy", "--strict", str(tmp_path / "study.py")]
     checked = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
