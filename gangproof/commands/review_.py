@@ -55,7 +55,7 @@ if TYPE_CHECKING:
 @click.option(
     "--draws",
     type=Count(0),
-    help="Test the configuration with N drawn workloads.  [default: 100 if the input has no gangs]",
+    help="Test the configuration with N drawn workloads.  [default: 100 or more if the input has no gangs]",
 )
 @click.option("--seed", type=Count(0), default=0, show_default=True, help="Seed of the drawn workloads.")
 @click.option(

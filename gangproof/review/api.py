@@ -41,8 +41,6 @@ from reference.parsing.pipes import pipes_read_once
 
 TIME_LIMIT = DefaultLimit(60)
 CHECK_TIME_LIMIT = DefaultLimit(30)
-DRAWS = 100
-"""Each flaw of the benchmark showed within this many workloads, with any seed that was tried."""
 
 
 @with_checked_limits
@@ -75,7 +73,7 @@ def review_cluster(
     Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else,
     and makes the result false if there is a regression, as ``--fail-on-regression`` does.
     With ``fixes``, the ``gangs`` come first, and ``skip_waiting`` leaves out other gangs that only have to wait.
-    ``draws`` tests the configuration with that many drawn workloads, by default 100 if the input has no gangs.
+    ``draws`` tests the configuration with that many drawn workloads, by default 100 or more if it has no gangs.
     One that breaks it is written into the directory ``workload``.
     ``total_time_limit`` is for the whole call. By default it is 180 s, or none if you set another limit.
     """
@@ -99,15 +97,15 @@ def review_cluster(
     total = chosen_total(total_time_limit, time_limit, check_time_limit)
     with total_limit(total, max(time_limit, check_time_limit)):
         subjects = _subjects(inputs, shared, System(system) if system else None, gang_seed, require_pair=require_pair)
-        count = _number_of_draws(subjects, draws, has_directory=workload is not None)
+        is_drawn = _wants_draws(subjects, draws, has_directory=workload is not None)
 
         def reviewed(subject: Subject) -> Review:
             review = build(subject, policy, budget, options=options, objectives=chosen)
-            if count is None or not review.checks:
+            if not (is_drawn and review.checks):
                 return review
             from gangproof.review.draws.api import with_draws  # it imports the remedies, which takes long
 
-            return with_draws(review, count, seed, time_limit)
+            return with_draws(review, draws, seed, time_limit)
 
         with time_share(1 if fixes is None else 2 / 3):
             changed = compare_reviews(*(partial(reviewed, each) for each in subjects)) if len(subjects) == 2 else None
@@ -127,15 +125,15 @@ def review_cluster(
     return Reviewed(review, changed, fails_on_regression=require_pair)
 
 
-def _number_of_draws(subjects: Sequence[Subject], draws: int | None, *, has_directory: bool) -> int | None:
-    """Return None if the review is only about the gangs of the input."""
+def _wants_draws(subjects: Sequence[Subject], draws: int | None, *, has_directory: bool) -> bool:
+    """Return false if the review is only about the gangs of the input."""
     if draws and (why := next(filter(None, (subject.why_no_draws for subject in subjects)), "")):
         raise UsageError(f"`draws` cannot be used: {why}")
     if draws or not any(subject.has_gangs for subject in subjects):
-        return DRAWS if draws is None else draws
+        return True
     if has_directory:
         raise UsageError("`workload` is for a drawn workload, and the input has gangs of its own: add `draws`")
-    return None
+    return False
 
 
 def _write_fixes(review: Review, directory: Path, setting: TriedSetting | None) -> None:

@@ -9,14 +9,14 @@ from dataclasses import dataclass, fields, replace
 from typing import Any
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.analysis.verification import Question, Verdict, Violation, verify
+from gangproof.analysis.verification import Question, Result, Verdict, Violation, verify
 from gangproof.analysis.verification.budget import current_deadline, time_share
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.placements.wording.amounts import show_limit
 from gangproof.placements.wording.witness import members
 from gangproof.review.build import Review
 from gangproof.review.change import Change as Change
-from gangproof.review.checks import Check
+from gangproof.review.checks import NO_GANGS, Check
 from gangproof.review.draws.results import DrawsOutcome
 from gangproof.review.loops import loop_title
 from model.results.verdict import Outcome
@@ -66,13 +66,26 @@ def changes(before: Review, after: Review) -> Changes:
 def compare_reviews(build_before: Callable[[], Review], build_after: Callable[[], Review]) -> Changes:
     """Build and compare two reviews. If any search of the command has run out of time, the second is undecided."""
     with time_share(1 / 2):
-        before = build_before()
-    found = changes(before, build_after())
+        before = _without_empty_verdicts(build_before())
+    found = changes(before, _without_empty_verdicts(build_after()))
     if (total := current_deadline().total) and total.timeout:
         caution = f"a regression may be missing, because {total.timeout}"
         after = replace(found.after, timeout=total.timeout, cautions=(*found.after.cautions, caution))
         return replace(found, after=after)
     return found
+
+
+def _without_empty_verdicts(review: Review) -> Review:
+    """Every check holds for no gangs at all, which tells nothing about the cluster."""
+    if review.subject.has_gangs:
+        return review
+    checks = []
+    for check in review.checks:
+        empty = Result(check.result.question, Verdict.UNKNOWN, "there is no gang to judge")
+        checks.append(replace(check, result=empty, has_no_gangs=True) if check else check)
+    return replace(
+        review, checks=tuple(checks), lasting=tuple(result for result in review.lasting if result.violations)
+    )
 
 
 def _differing(old: Mapping[str, str], new: Mapping[str, str], *, missing: str = ABSENT) -> list[tuple[str, str, str]]:
@@ -126,13 +139,15 @@ def _properties(before: Review, after: Review) -> Iterator[Change]:
     for question in {**old, **new}:
         was, now = (side[question].word if question in side else ABSENT for side in (old, new))
         check = new.get(question)
-        if check is None or check.outcome is Outcome.HOLDS:
-            if was != now:
+        if check is None or check.outcome is Outcome.HOLDS or check.has_no_gangs:
+            is_only_first_or_last_gang = {was, now} == {Outcome.HOLDS.value, NO_GANGS}
+            if was != now and not is_only_first_or_last_gang:
                 yield Change("property", question.value, was, now)
         elif was != now:
             gangs = check.result.gangs
             harms = question is Question.NEVER_STARTS or not (gangs and blocked.issuperset(gangs))
-            is_regression = check.outcome is Outcome.VIOLATED and was != Outcome.UNKNOWN.value and harms
+            was_sound = was != Outcome.UNKNOWN.value or question.value == _worse_drawn_flaw(before, after)
+            is_regression = check.outcome is Outcome.VIOLATED and was_sound and harms
             yield Change("property", question.value, was, now, check.summary, is_regression)
         elif check.is_drawn or old[question].is_drawn:
             continue  # each side has workloads of its own, so their gangs cannot be compared
@@ -140,11 +155,22 @@ def _properties(before: Review, after: Review) -> Iterator[Change]:
             yield Change("property", question.value, was, "violated for more", spread.summary, True)
 
 
+def _worse_drawn_flaw(before: Review, after: Review) -> str:
+    """Return the flaw that draws have found in AFTER, if it is worse than the one that they have found in BEFORE.
+
+    The search in BEFORE went on after its flaw to look for such a one, though its other checks count as undecided.
+    """
+    old, new = (review.draws.breaking if review.draws else None for review in (before, after))
+    return new.flaw if old and new and new.rank < old.rank else ""
+
+
 def _drawn_loops(before: Review, after: Review) -> Iterator[Change]:
     """An eviction loop may violate no check, and yet turns a configuration that has passed into one that has not."""
     if before.draws and after.draws and bool(before.loops) != bool(after.loops):
         was, now = before.draws.outcome, after.draws.outcome
-        if {was, now} == {DrawsOutcome.PASSED, DrawsOutcome.VIOLATED}:
+        if after.loops and _worse_drawn_flaw(before, after):
+            yield Change("property", "no_eviction_loop", "unknown", now.value, loop_title(after.loops[0]), True)
+        elif {was, now} == {DrawsOutcome.PASSED, DrawsOutcome.VIOLATED}:
             why = loop_title(after.loops[0]) if after.loops else ""
             yield Change("property", "no_eviction_loop", was.value, now.value, why, bool(after.loops))
 

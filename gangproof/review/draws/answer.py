@@ -36,6 +36,8 @@ def draws_headline(draws: Draws) -> Headline:
         return Headline(one_line(f"VIOLATED: {draws.breaking.summary}. It takes {takes}: {series(gangs)}."))
     if draws.outcome is DrawsOutcome.PASSED:
         tried = counted(draws.tried, "drawn workload")
+        if undecided := sum(undecided.workloads for undecided in draws.undecided):
+            tried += f" ({undecided:,} undecided)"
         gaps = f", but none had a gang in {series(draws.unreached, _LISTED)}" if draws.unreached else ""
         return Headline(one_line(f"PASSED: no violation in {tried}{gaps}. That is a test, and no proof."))
     return Headline(one_line(f"UNKNOWN: a workload may or may not break this configuration: {draws.why_unknown}."))
@@ -78,7 +80,6 @@ def setting_sentence(setting: TriedSetting) -> Block:
     """Say what to change, what new draws show afterwards, and what it costs."""
     tried = counted(setting.tried, "workload")
     undecided = f", {setting.undecided:,} of them undecided" if setting.undecided else ""
-    is_sure = 2 * setting.undecided <= setting.tried
     if setting.remaining:
         result = f"That flaw is then in none of {tried}{undecided}, but {setting.remaining}."
     else:
@@ -88,7 +89,7 @@ def setting_sentence(setting: TriedSetting) -> Block:
         sentences.append(f"Price: {'; '.join(setting.prices)}.")
     sentences += [f"Caution: {caution}" for caution in setting.cautions]
     return Labelled(
-        "This setting removes it" if is_sure else "This setting may remove it", one_line(" ".join(sentences))
+        "This setting removes it" if setting.is_sure else "This setting may remove it", one_line(" ".join(sentences))
     )
 
 

@@ -18,6 +18,7 @@ from gangproof.review.checks import Check
 from gangproof.review.draws.drawing import Drawer
 from gangproof.review.draws.gangs import DrawnGang, Workload
 from gangproof.review.draws.judge import Flaw, Judge, Judgement, status_of
+from gangproof.review.draws.pools import nodes_for_users
 from gangproof.review.draws.results import Breaking, BreakingGang, Draws, DrawsOutcome, Undecided
 from gangproof.review.draws.search import Shrinker, Tally, try_workloads
 from gangproof.review.draws.settings import SettingsTrials
@@ -29,11 +30,18 @@ from reference.errors import series
 
 _NOT_TESTED: Final = "no workload was tried"
 _OUT_OF_TIME: Final = "the time limit was reached"
+_USUAL_DRAWS: Final = 100
+"""Each flaw of the benchmark showed within this many workloads, with any seed that was tried."""
+_FURTHER_DRAWS: Final = 50
+"""What a configuration with many queues still gets after the basic workloads of each."""
 
 
-def with_draws(review: Review, count: int, seed: int, seconds: float) -> Review:
-    """Return the review after a test with ``count`` workloads. No check of it holds: at best, it has passed."""
-    why_none = review.subject.why_no_draws if count else "no workload was drawn"
+def with_draws(review: Review, count: int | None, seed: int, seconds: float) -> Review:
+    """Return the review after a test with ``count`` workloads, or by default with enough for every queue.
+
+    No check of it holds: at best, it has passed.
+    """
+    why_none = "no workload was drawn" if count == 0 else review.subject.why_no_draws
     if why_none:
         return _untested(review, why_none)
     files = Source.read(review.subject.inputs, review.subject.system)
@@ -64,11 +72,12 @@ def _instead_of_holding(check: Check, summary: str, *, has_passed: bool = False)
 class _Test:
     """Draws on the input without its gangs. Services stay, as they do in the real cluster."""
 
-    def __init__(self, files: Source, count: int, seed: int) -> None:
-        self._files, self._count, self._seed = files, count, seed
+    def __init__(self, files: Source, count: int | None, seed: int) -> None:
+        self._files, self._seed = files, seed
         self._judge = Judge(_without_gangs(files))
         self._new_drawer = partial(Drawer, seed=seed, examples=_shapes(files.cluster))
         self._drawer = self._new_drawer(self._judge)
+        self._count = count or max(_USUAL_DRAWS, self._drawer.basic_count + _FURTHER_DRAWS)
 
     def added_to(self, review: Review) -> Review:
         tally = try_workloads(self._judge, self._drawer, self._count)
@@ -103,17 +112,17 @@ class _Test:
         summary = f"no violation in {tried}" if tally.tried else _NOT_TESTED
         if tally.unknown[question]:
             summary += f", {tally.unknown[question]:,} of them undecided"
-        is_decided = tally.tried and not tally.timed_out and 2 * tally.unknown[question] <= len(tally.tried)
-        return _instead_of_holding(own, summary, has_passed=bool(is_decided))
+        # Where other checks leave the test inconclusive, one that was always decided has still passed.
+        is_complete = bool(tally.tried) and not tally.timed_out and self._has_enough_draws(tally)
+        has_passed = tally.is_conclusive or (is_complete and not tally.unknown[question])
+        return _instead_of_holding(own, summary, has_passed=has_passed)
+
+    def _has_enough_draws(self, tally: Tally) -> bool:
+        return not tally.untested or self._count >= self._drawer.basic_count
 
     def _draws(self, tally: Tally) -> Draws:
         outcome = DrawsOutcome.PASSED if tally.is_conclusive else DrawsOutcome.UNKNOWN
         outcome = DrawsOutcome.VIOLATED if tally.witnesses else outcome
-        used = {self._drawer.title_of(gang) for workload in tally.tried for gang in workload}
-        unused = [pool.allowance.title for pool in self._drawer.pools if pool.allowance.title not in used]
-        unreached = dict(self._drawer.unreached)
-        if outcome is DrawsOutcome.PASSED:
-            unreached |= dict.fromkeys(unused, "there were too few draws")
         commonest_first = sorted(tally.reasons.values(), key=len, reverse=True)
         return Draws(
             outcome=outcome,
@@ -121,16 +130,30 @@ class _Test:
             tried=len(tally.tried),
             kind="; ".join(self._kind(tally.tried)) if tally.tried else "",
             undecided=tuple(Undecided(workloads=len(reasons), reason=reasons[0]) for reasons in commonest_first),
-            unreached=unreached,
+            unreached=self._drawer.unreached | self._unreached_nodes(),
             why_unknown=self._why_unknown(tally) if outcome is DrawsOutcome.UNKNOWN else "",
         )
+
+    def _unreached_nodes(self) -> dict[str, str]:
+        """A misspelt label of a flavor leaves such nodes, and so do nodes of CPUs beside queues of GPUs."""
+        reached = {name for pool in self._drawer.pools for name in pool.nodes}
+        others = [name for name in nodes_for_users(self._judge.source.cluster) if name not in reached]
+        if not (reached and others):
+            return {}
+        place = f"node {others[0]}" if len(others) == 1 else f"{len(others):,} nodes such as {others[0]}"
+        return {place: "no queue has a quota or a flavor with which a drawn gang starts there"}
 
     def _why_unknown(self, tally: Tally) -> str:
         if tally.timed_out:
             return f"{_OUT_OF_TIME} after {len(tally.tried):,} of {counted(self._count, 'workload')}"
         if not tally.tried:
             return "no drawn gang starts even when it is alone"
-        return f"{tally.undecided:,} of {counted(len(tally.tried), 'drawn workload')} were undecided"
+        if tally.is_mostly_undecided:
+            return f"{len(tally.undecided):,} of {counted(len(tally.tried), 'drawn workload')} were undecided"
+        places = series(dict.fromkeys(pool.allowance.title for pool in tally.untested), 3)
+        if not self._has_enough_draws(tally):
+            return f"it takes {self._drawer.basic_count:,} draws to test {places} too"
+        return f"every workload was undecided for one kind of pod in {places}"
 
     def _kind(self, workloads: list[Workload]) -> Iterator[str]:
         """Describe what was in fact tried."""
@@ -169,6 +192,7 @@ class _Test:
         trials = SettingsTrials(self._files, self._judge, flaw, self._new_drawer, self._count)
         return Breaking(
             flaw=flaw.value,
+            rank=flaw.rank,
             summary=flaw.text,
             gangs=tuple(gangs),
             manifests=tuple(self._judge.manifests(workload)),

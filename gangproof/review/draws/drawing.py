@@ -1,8 +1,8 @@
 """Chooses the workloads to try.
 
-Flaws lie at limits, so half of the workloads follow a few patterns that go through the tenants in turn. One pattern is
-two gangs of neighbouring queues, each as large as it can be alone. The other half is random, but also prefers sizes at
-a limit: the maximum, the share, one pod more, or what the other gangs leave.
+Flaws lie at limits. So first each pool gets two basic workloads: its largest gang meets the largest of a neighbouring
+queue, and then a copy of itself. After those, half of the workloads follow a few more patterns. The other half is
+random, but also prefers sizes at a limit: the maximum, the share, one pod more, or what the other gangs leave.
 """
 
 from __future__ import annotations
@@ -50,6 +50,8 @@ class Drawer:
         for pool in self.pools:
             self.unreached.pop(pool.allowance.title, None)
         self._allowances = {pool.allowance.tenant: pool.allowance for pool in self.pools}
+        self.distinct_pools = list({_likeness(pool): pool for pool in self.pools}.values())
+        """One of each set of pools that differ only in a namespace without rules of its own."""
         self.examples = list(dict.fromkeys(filter(None, map(self._like, examples))))
         volcano = judge.source.cluster.settings.volcano
         self._promises_reclaim = judge.system is System.VOLCANO and volcano is not None and "reclaim" in volcano.actions
@@ -73,17 +75,23 @@ class Drawer:
             return
         seen: set[frozenset[tuple[DrawnGang, int]]] = set()
         known = (workload for workload in first if all(gang.tenant in self._allowances for gang in workload))
-        patterns, failures = itertools.chain(known, self._patterns()), 0
-        while failures < _ATTEMPTS:
-            for drawn in (next(patterns, ()), self._random_workload()):
-                workload = tuple(gang for gang in drawn if gang.count)
-                in_any_order = frozenset(Counter(workload).items())
-                if len(workload) > 1 and in_any_order not in seen and self.is_fair(workload):
-                    seen.add(in_any_order)
-                    failures = 0
-                    yield workload
-                else:
-                    failures += 1
+        failures = 0
+        for drawn in itertools.chain(known, self._basic_workloads(), self._further_workloads()):
+            workload = tuple(gang for gang in drawn if gang.count)
+            in_any_order = frozenset(Counter(workload).items())
+            if len(workload) > 1 and in_any_order not in seen and self.is_fair(workload):
+                seen.add(in_any_order)
+                failures = 0
+                yield workload
+            else:
+                failures += 1
+            if failures >= _ATTEMPTS:
+                return
+
+    @property
+    def basic_count(self) -> int:
+        """The most workloads that it takes until each pool has had its basic ones."""
+        return 2 * len(self.distinct_pools)
 
     def is_fair(self, workload: Workload) -> bool:
         """Return whether a violation would be the fault of the configuration.
@@ -103,13 +111,21 @@ class Drawer:
                     return False
         return self._judge.each_starts_alone(workload)
 
-    def _patterns(self) -> Iterator[Workload]:
-        """Two gangs at their limits go through all tenants. The other patterns take turns with those."""
-        at_limits = ((self._at_limit(pool), self._at_limit(self._neighbour(pool))) for pool in self.pools)
-        for turn in itertools.zip_longest(at_limits, self._other_patterns()):
-            yield from filter(None, turn)
+    def _basic_workloads(self) -> Iterator[Workload]:
+        for pool in self.distinct_pools:
+            largest = self._at_limit(pool)
+            yield largest, self._at_limit(self._neighbour(pool))
+            yield largest, largest
 
-    def _other_patterns(self) -> Iterator[Workload]:
+    def _further_workloads(self) -> Iterator[Workload]:
+        """Patterns take turns with random workloads, which never end."""
+        for pattern in self._patterns():
+            yield pattern
+            yield self._random_workload()
+        while True:
+            yield self._random_workload()
+
+    def _patterns(self) -> Iterator[Workload]:
         everyone = list({pool.allowance.queue: pool for pool in self.pools}.values())[:_MAX_GANGS]
         for pool in self.pools:
             yield from self._patterns_of(pool, self._neighbour(pool))
@@ -119,7 +135,6 @@ class Drawer:
 
     def _patterns_of(self, pool: Pool, neighbour: Pool) -> Iterator[Workload]:
         largest, smallest_pod = self._at_limit(pool), pool.pods[-1]
-        yield largest, largest
         # Each is just above its part, if the two divide the nodes by weight.
         weights = pool.allowance.weight + neighbour.allowance.weight
         yield tuple(self._at_limit(own, own.maximum * own.allowance.weight // weights + 1) for own in (pool, neighbour))
@@ -244,3 +259,8 @@ class Drawer:
             tolerations=rules.tolerations,
         )
         return self._gang(pool, pod, role.max_pods)
+
+
+def _likeness(pool: Pool) -> object:
+    allowance = pool.allowance
+    return allowance.title, allowance.tenant.user, allowance.maximum, pool.pods

@@ -1,7 +1,7 @@
 """Finds the pods that a tenant's gangs may have: a whole node, a half, a quarter or an eighth.
 
-The size of a pod is its number of accelerators. A tenant that can get none has pods of CPUs instead, or of memory, and
-so has a Kueue flavor without any.
+The size of a pod is its number of accelerators. A tenant that can get none has pods of CPUs instead, or of memory. One
+that has a quota of CPUs, and may use nodes without accelerators, has both kinds.
 
 Each pod also requests CPUs and memory in proportion, as real ones do: without them all nodes tie, and a scheduler that
 spreads pods would not be seen to. For example, on nodes with 8 GPUs and 96 cores, pods have 8 GPUs and 48 cores, 4 and
@@ -18,7 +18,7 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Final
 
-from gangproof.review.draws.gangs import PodShape
+from gangproof.review.draws.gangs import DrawnGang, PodShape
 from gangproof.review.draws.tenants import Allowance
 from gangproof.systems.remedies.setting import unit_of
 from reference.cluster import MEMORY, VCORE, Cluster, Constraints, Node, Resources, Taint, TaintEffect, Toleration
@@ -43,10 +43,15 @@ class Pool:
     allowance: Allowance
     pods: tuple[PodShape, ...]
     """The largest first."""
+    nodes: frozenset[str]
     free: tuple[Resources, ...]
-    """What each of the nodes has room for."""
+    """What each of the nodes has room for, unless it is full."""
     maximum: int
     share: int
+
+    def has(self, gang: DrawnGang) -> bool:
+        """Return whether the gang is of this tenant, and has such pods."""
+        return gang.tenant == self.allowance.tenant and gang.pod in self.pods
 
     def most_pods(self, pod: PodShape) -> int:
         """Return how many such pods fit the nodes and the known limits."""
@@ -72,17 +77,32 @@ def pools_of(allowance: Allowance, cluster: Cluster) -> list[Pool]:
     for resources in (accelerators, [VCORE], [MEMORY]):
         choices = [choice for name in resources for choice in _choices(allowance, name, nodes, kueue)]
         if resources is accelerators:
-            choices += filter(_is_flavor_of_cpus, _choices(allowance, VCORE, nodes, kueue))
+            choices += _meant_for_cpus(list(_choices(allowance, VCORE, nodes, kueue)))
         pools = (_pool(choice, free) for choice in choices)
         if usable := [pool for pool in pools if pool.pods]:
             return list(dict.fromkeys(usable))
     return []
 
 
-def _is_flavor_of_cpus(choice: _Choice) -> bool:
-    """A queue with accelerators is meant for gangs of CPUs too if it has a flavor of nodes without any."""
-    has_accelerators = any(_is_accelerator(name, node) for node in choice.nodes for name in node.capacity)
-    return bool(choice.pod.selector) and not has_accelerators
+def nodes_for_users(cluster: Cluster) -> list[str]:
+    """Return the nodes that an ordinary gang could be meant to use."""
+    return [node.name for node in cluster.nodes if node.schedulable and _toleration_sets([node])]
+
+
+def _meant_for_cpus(choices: Sequence[_Choice]) -> list[_Choice]:
+    """Most clusters have a few nodes without accelerators for their own services. A quota shows that gangs use them.
+
+    Such gangs keep off the accelerators' nodes if taints or flavors let them.
+    """
+    with_quota = [
+        choice for choice in choices if choice.allowance.maximum.amount(VCORE) or choice.allowance.share.amount(VCORE)
+    ]
+    usable = [choice for choice in with_quota if not all(map(_has_accelerators, choice.nodes))]
+    return [choice for choice in usable if not any(map(_has_accelerators, choice.nodes))] or usable
+
+
+def _has_accelerators(node: Node) -> bool:
+    return any(_is_accelerator(name, node) for name in node.capacity)
 
 
 def _is_accelerator(name: str, node: Node) -> bool:
@@ -160,7 +180,8 @@ def _pool(choice: _Choice, free: Mapping[str, Resources]) -> Pool:
     sizes = _pod_sizes(resource, rooms, min(maximum, allowance.largest_pod.get(resource, maximum)))
     pods = tuple(replace(choice.pod, request=_request(choice, size, rooms)) for size in sizes)
     share = min(allowance.share.amount(resource), maximum)
-    return Pool(allowance=allowance, pods=pods, free=rooms, maximum=maximum, share=share)
+    names = frozenset(node.name for node in choice.nodes)
+    return Pool(allowance=allowance, pods=pods, nodes=names, free=rooms, maximum=maximum, share=share)
 
 
 def _request(choice: _Choice, size: int, rooms: Sequence[Resources]) -> Resources:

@@ -40,6 +40,8 @@ class TriedSetting:
     cautions: tuple[str, ...] = ()
     tried: int = 0
     undecided: int = 0
+    is_sure: bool = False
+    """Whether the new draws have tested every pool, and have decided most workloads and those that showed the flaw."""
     remaining: str = ""
     """What a drawn workload still shows, if anything."""
     instructions: Instructions
@@ -62,6 +64,8 @@ class Breaking:
 
     flaw: str
     """The question that it violates, or ``eviction_loop``."""
+    rank: int
+    """0 for the worst kind of flaw."""
     summary: str
     gangs: tuple[BreakingGang, ...]
     manifests: tuple[dict[str, Any], ...] = field(repr=False)
@@ -92,6 +96,6 @@ class Draws:
     """The workloads that were tried, in words."""
     undecided: tuple[Undecided, ...] = ()
     unreached: Mapping[str, str] = field(default_factory=dict)
-    """The queues and namespaces that had no gang in any workload, each with why."""
+    """The queues, namespaces and nodes that had no gang in any workload, each with why."""
     why_unknown: str = ""
     breaking: Breaking | None = None

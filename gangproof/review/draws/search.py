@@ -16,10 +16,11 @@ from gangproof.analysis.verification.budget import OutOfTime, time_left
 from gangproof.review.draws.drawing import Drawer
 from gangproof.review.draws.gangs import DrawnGang, Workload
 from gangproof.review.draws.judge import Flaw, Judge, Judgement
+from gangproof.review.draws.pools import Pool
 
 _SERIOUS: Final = (Flaw.DEADLOCK, Flaw.LOOP)
 _DRAWS_AFTER_MILD_FLAW: Final = 25
-"""A mild flaw can hide a deadlock, so the search goes on for this many workloads."""
+"""A mild flaw can hide a deadlock, so the search goes on for this many workloads, and through the basic ones."""
 _TIME_TO_KEEP: Final = 3 / 4
 """The share of the time left at that flaw which remains for shrinking, and for settings."""
 _TOO_MANY_ORDERS: Final = "there were too many orders of events to try them all"
@@ -34,12 +35,14 @@ class Tally:
     tried: list[Workload] = field(default_factory=list)
     witnesses: dict[Flaw, Workload] = field(default_factory=dict)
     """The first workload with each flaw."""
-    undecided: int = 0
-    """The number of workloads with an unknown verdict and no flaw."""
+    undecided: set[Workload] = field(default_factory=set)
+    """The workloads with an unknown verdict and no flaw."""
     unknown: Counter[Question] = field(default_factory=Counter)
     reasons: dict[str, list[str]] = field(default_factory=dict)
     """For each kind of reason, the reasons of the undecided workloads."""
     timed_out: bool = False
+    untested: list[Pool] = field(default_factory=list)
+    """The pools of which no two gangs have met, or whose workloads were all undecided."""
 
     @property
     def worst(self) -> Flaw | None:
@@ -47,9 +50,20 @@ class Tally:
         return min(self.witnesses, key=lambda flaw: flaw.rank, default=None)
 
     @property
+    def is_mostly_undecided(self) -> bool:
+        """Whether more than half of the workloads are."""
+        return 2 * len(self.undecided) > len(self.tried)
+
+    @property
     def is_conclusive(self) -> bool:
-        """Whether all workloads were tried, and most were decided."""
-        return not self.timed_out and len(self.tried) > 0 and 2 * self.undecided <= len(self.tried)
+        """Whether all workloads were tried, most were decided, and they have tested every pool."""
+        return bool(self.tried) and not (self.timed_out or self.is_mostly_undecided or self.untested)
+
+    def has_tested(self, pool: Pool) -> bool:
+        """Return whether two gangs of the pool have met, and any workload with one of them was decided."""
+        own = [workload for workload in self.tried if any(map(pool.has, workload))]
+        have_met = any(sum(map(pool.has, workload)) > 1 for workload in own)
+        return have_met and not self.undecided.issuperset(own)
 
     def add(self, workload: Workload, judgement: Judgement) -> None:
         """Count one workload."""
@@ -59,7 +73,7 @@ class Tally:
         unknown = [result for result in judgement.results.values() if result.verdict is Verdict.UNKNOWN]
         self.unknown.update(result.question for result in unknown)
         if unknown and not judgement.flaws:
-            self.undecided += 1
+            self.undecided.add(workload)
             reason = _TOO_MANY_ORDERS if unknown[0].likely else unknown[0].summary
             self.reasons.setdefault(_kind_of(reason), []).append(reason)
 
@@ -82,10 +96,12 @@ def try_workloads(
             if tally.witnesses and not stop_at:
                 time_to_keep = time_to_keep or time_left() * _TIME_TO_KEEP
                 first_found = min(map(tally.tried.index, tally.witnesses.values()))
-                if len(tally.tried) > first_found + _DRAWS_AFTER_MILD_FLAW or time_left() < time_to_keep:
+                enough = max(first_found + _DRAWS_AFTER_MILD_FLAW, drawer.basic_count)
+                if len(tally.tried) > enough or time_left() < time_to_keep:
                     break
     except OutOfTime:
         tally.timed_out = True
+    tally.untested = [pool for pool in drawer.distinct_pools if not tally.has_tested(pool)]
     return tally
 
 
@@ -122,7 +138,7 @@ class Shrinker:
 
     def _with_larger_pods(self, gang: DrawnGang) -> Iterator[DrawnGang]:
         for pool in self._drawer.pools:
-            if pool.allowance.tenant == gang.tenant and gang.pod in pool.pods:
+            if pool.has(gang):
                 larger = (pod for pod in pool.pods if gang.pod.size < pod.size <= gang.size)
                 yield from (replace(gang, pod=pod, count=gang.size // pod.size) for pod in larger)
 

@@ -70,6 +70,11 @@ class _Trial:
     judge: Judge
     tally: Tally
 
+    @property
+    def is_sure(self) -> bool:
+        """A change that only makes the known bad workloads undecided has not been shown to mend them."""
+        return self.tally.is_conclusive and self.tally.undecided.isdisjoint(self.candidate.witnesses)
+
 
 class SettingsTrials:
     """The search for a setting against ``flaw``. ``files`` is the whole input, and ``judge`` has it without its gangs.
@@ -92,7 +97,7 @@ class SettingsTrials:
         found, timed_out = None, False
         try:
             for trial in self._trials(workload):
-                if not trial.tally.witnesses and trial.tally.is_conclusive:
+                if not trial.tally.witnesses and trial.is_sure:
                     found = trial
                     break
                 failed.append(trial)
@@ -118,7 +123,7 @@ class SettingsTrials:
                 continue
             seen.add(frozenset(candidate.texts))
             drawer = self._new_drawer(judge)
-            # A queue that starts nothing violates nothing, and a question that fails without gangs is not asked.
+            # What starts nothing violates nothing, and a question that fails without gangs is not asked.
             if not _reached(drawer) >= reached or not set(judge.questions) >= set(self._judge.questions):
                 continue
             tally = self._tally(candidate, judge, drawer, stop_at=tuple(Flaw))
@@ -216,8 +221,9 @@ def _quota_removals(scope: Scope) -> Iterator[Change]:
             )
 
 
-def _reached(drawer: Drawer) -> set[str]:
-    return {pool.allowance.title for pool in drawer.pools}
+def _reached(drawer: Drawer) -> set[tuple[str, str]]:
+    """Return each queue with each node that its gangs can use."""
+    return {(pool.allowance.title, node) for pool in drawer.pools for node in pool.nodes}
 
 
 def _only_moves_a_limit(candidate: _Candidate) -> bool:
@@ -234,7 +240,8 @@ def _in_words(trial: _Trial) -> TriedSetting:
         prices=tuple(dict.fromkeys(prices)),
         cautions=tuple(dict.fromkeys(change.caution for change in candidate.changes if change.caution)),
         tried=len(tally.tried),
-        undecided=tally.undecided,
+        undecided=len(tally.undecided),
+        is_sure=trial.is_sure,
         remaining=tally.worst.text if tally.worst else "",
         instructions=Instructions(stem="setting", steps=()),
     )

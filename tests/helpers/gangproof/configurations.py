@@ -92,6 +92,14 @@ def two_flavors() -> list[Object]:
     return [flavor, topology, cpus, queue, *gpu_nodes(), *nodes(3, pool="cpu")]
 
 
+def one_flavor() -> list[Object]:
+    """The quota of GPUs fits their node. The other nodes have 48 cores, and the quota of CPUs is 1,000."""
+    quotas = [{"name": "cpu", "nominalQuota": 1000}, {"name": GPU, "nominalQuota": 4}]
+    groups = [{"coveredResources": ["cpu", GPU], "flavors": [{"name": "any", "resources": quotas}]}]
+    queue = kueue("ClusterQueue", "all", namespaceSelector={}, resourceGroups=groups)
+    return [kueue("ResourceFlavor", "any"), queue, *gpu_nodes(1, taint="dedicated"), *nodes(3, pool="cpu")]
+
+
 def kube_scheduler(**hard: str) -> list[Object]:
     configuration = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
     quotas = [made("v1", "ResourceQuota", "limits", "ml", spec={"hard": hard})] if hard else []
@@ -136,6 +144,7 @@ FLAWED: dict[str, tuple[str, list[Object]]] = {
         [*volcano("gang", "capacity", actions="allocate, reclaim", **_EQUAL_SHARES), *gpu_nodes()],
     ),
     "flavor of CPUs above its nodes": ("no_deadlock", two_flavors()),
+    "quota of CPUs beside GPUs": ("no_deadlock", one_flavor()),
     "small pods by LimitRange": (
         "no_deadlock",
         [*shared_parent(), made("v1", "LimitRange", "small", "ml", spec={"limits": [_SMALL_CONTAINERS]})],

@@ -135,13 +135,67 @@ def test_rays_autoscaler_without_demand_holds_nothing():
 def test_a_queue_without_any_drawn_gang_is_in_the_headline(tmp_path):
     stopped = [made.cluster_queue("nlp", 4, stopPolicy="Hold"), made.kueue("LocalQueue", "q", "ml", clusterQueue="nlp")]
     result = gangproof.review_cluster(saved(tmp_path, [*SOUND["kueue by host"], *stopped]), draws=4)
-    assert list(result.draws.unreached) == ["queue nlp"]
+    assert list(result.draws.unreached) == ["queue nlp", "2 nodes such as cpu-0"]
     assert "nlp" in str(result).partition("\n\n")[0]
+
+
+def test_nodes_without_any_drawn_gang_are_in_the_headline(tmp_path):
+    result = gangproof.review_cluster(
+        saved(tmp_path, [*SOUND["kueue by host"], *made.gpu_nodes(1, pool="gpus")]), draws=4
+    )
+    assert "3 nodes" in " ".join(str(result).partition("\n\n")[0].split())
+
+
+def teams_with_own_nodes(quotas):
+    """Each team has a flavor of two nodes with 4 GPUs."""
+    objects = []
+    for number, quota in enumerate(quotas):
+        team = f"team-{number}"
+        flavor = made.kueue("ResourceFlavor", team, nodeLabels={"pool": team})
+        objects += [flavor, made.cluster_queue(team, quota, flavor=team), *made.gpu_nodes(pool=team)]
+    return objects
+
+
+def test_draws_that_leave_out_a_queue_do_not_pass(tmp_path):
+    file = saved(tmp_path, teams_with_own_nodes([1] * 9 + [16]))
+    few = gangproof.review_cluster(file, draws=6)
+    assert (few.exit_status, {row["verdict"] for row in few.rows}) == (3, {"unknown"})
+    assert "20 draws" in few.draws.why_unknown
+    assert {gang.place for gang in gangproof.review_cluster(file, draws=20).draws.breaking.gangs} == {"queue team-9"}
+
+
+def test_a_queue_whose_workloads_are_all_undecided_does_not_pass(tmp_path):
+    checked = made.cluster_queue(
+        "checked", 1, flavor="team-0", admissionChecksStrategy={"admissionChecks": [{"name": "x"}]}
+    )
+    objects = [
+        *teams_with_own_nodes([1] * 6),
+        checked,
+        made.kueue("AdmissionCheck", "x", controllerName="example.com/x"),
+    ]
+    draws = gangproof.review_cluster(saved(tmp_path, objects), draws=FEW).draws
+    assert 2 * sum(undecided.workloads for undecided in draws.undecided) < draws.tried
+    assert (draws.outcome, "queue checked" in draws.why_unknown) == (DrawsOutcome.UNKNOWN, True)
+
+
+def test_a_side_of_a_comparison_without_gangs_holds_nothing(tmp_path):
+    file = saved(tmp_path, made.shared_parent())
+    drained = gangproof.what_if(file, drain=["gpu-0"])
+    assert (drained.exit_status, drained.comparison.effects) == (0, ())
+    assert not any((*drained.comparison.before.checks, *drained.comparison.after.checks))
+    busy = saved(tmp_path, [*made.shared_parent(), *gangproof.review_cluster(file, draws=2).workload], "busy")
+    emptied = gangproof.review_cluster(busy, file, require_pair=True)
+    assert (emptied.exit_status, {row["verdict"] for row in emptied.rows}) == (0, {"no gangs"})
+    assert gangproof.review_cluster(file, busy, require_pair=True).exit_status == 1
 
 
 @pytest.mark.parametrize(
     ("before", "after"),
     [
+        (
+            FLAWED["volcano weights"][1],
+            [*made.volcano("proportion", speech={"weight": 3}, vision={"weight": 2}), *made.gpu_nodes()],
+        ),
         (SOUND["one application"], made.shared_parent()),
         ([*made.kueue_teams(4, by_host=True, cohortName="all"), *made.gpu_nodes()], made.ring()),
     ],
