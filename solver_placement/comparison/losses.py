@@ -4,15 +4,22 @@ The optimum often beats a policy just by ignoring its order or its fair shares, 
 keep the gangs that it starts, let the solver move their pods, and ask about the pending gangs:
 
 - The *packing loss* is the most that fits beside all started gangs.
-- A gang is *passed over* if it would have fitted at its *turn*, the moment at which the policy tried it, beside the
-  gangs started until then.
+- A gang is *passed over* if it would have fitted at a *turn*, a moment at which the policy tried it, beside the gangs
+  started until then. A gang that was tried again has several turns, and one that waits behind another may have none.
 - A gang is *held back* if the nodes have room, but a rule keeps it out, such as a quota or a strict order.
 
 For example, two nodes have 8 GPUs each, and a policy puts two gangs of 4 on different nodes. A gang of 8 then waits: it
 is passed over, and the packing loss is 8 GPUs. If a fourth gang of 4 starts afterwards, the gang of 8 is still passed
 over, but there is no packing loss, since it does not fit beside all three.
 
-turns.py records the turns, held_back.py knows the rules, and fitting.py asks the solver what has room.
+A *regret* (regrets.py) is a decision of the policy that lowers what can still be reached: here, the choice of nodes for
+the second gang. A *refusal* is the kind of regret in which the policy leaves pending a gang that should start.
+
+If we do not know in which order a policy decides, we use the order of submission. This *assumed order* may give a gang
+a turn earlier than it had, so what rests on it is tested by running the policy again without the later gangs.
+
+turns.py records the turns, held_back.py knows the rules, and fitting.py asks the solver what has room. The `Yardstick`
+has the policy's placement, and the cluster as the policy had it. An `Allowance` limits the calls of the solver.
 """
 
 # float: seconds only
@@ -68,7 +75,7 @@ class HeldBack:
 
 @dataclass(frozen=True, slots=True)
 class Losses:
-    """``passed_over`` would have fitted at their turn, and for ``undecided`` that is not known. Both are in order."""
+    """``passed_over`` would have fitted at a turn, and for ``undecided`` that is not known. Both are in order."""
 
     packing: PackingLoss
     passed_over: tuple[str, ...] = ()
@@ -76,6 +83,7 @@ class Losses:
     order: str = ""
     """The policy's order of decisions, in words."""
     is_order_assumed: bool = False
+    """Whether that order is our guess, because the policy's own is not known."""
     unknown_reasons: tuple[str, ...] = ()
     """The gangs passed over for which the policy gives no cause, so that a rule of its own may hold them back."""
     held_back: tuple[HeldBack, ...] = ()
@@ -137,9 +145,9 @@ class LossSearch:
             turn, solution = self._fitting.proofs[passed_over[0]]
             repacked = self.repacking.as_whole(solution.placement, turn, passed_over[:1])
 
-        unexplained = [gang for gang in self._placeable if was_passed_over.get(gang, False) is False]
+        not_passed_over = [gang for gang in self._placeable if was_passed_over.get(gang, False) is False]
         for_held_back = replace(allowance, calls=allowance.calls - 1)
-        findings = [self._held_back(gang, for_held_back) for gang in unexplained]
+        findings = [self._held_back(gang, for_held_back) for gang in not_passed_over]
         held_back = tuple(finding for finding in findings if finding is not None)
         without_cause = (gang for gang in passed_over if self.rules.reason(gang).code is ReasonCode.OTHER)
         return Losses(
@@ -197,29 +205,36 @@ class LossSearch:
         return answers
 
     def contradicts_order(self, regret: Regret, policy: Callable[[Cluster], Placement]) -> bool:
-        """Return whether a refusal exists only in the assumed order. In the policy's own, the room may be gone."""
+        """Return whether ``regret`` is a refusal that we see only because we have assumed the wrong order.
+
+        That is so if the policy starts the gang once the later gangs are left out.
+        """
         if not (self._order.is_assumed and regret.kind is Mistake.REFUSAL):
             return False
         return bool(self.rules.turns(regret.gang)) and not self._fails_without_later_gangs(policy, regret.gang)
 
     def with_obstacles(self, regret: Regret, holders: tuple[str, ...]) -> Regret:
-        """Add to a refusal what is in the way under the policy, but not for the solver."""
+        """Add to a refusal what is in the policy's way, but not in the solver's: ``holders``, and shares of GPUs."""
         placement = self._yardstick.placement
         return with_cards(with_holders(regret, placement, holders), self._yardstick.cluster, placement)
 
     def _fails_without_later_gangs(self, policy: Callable[[Cluster], Placement], gang: str) -> bool:
-        """Test an assumed order. If the policy starts the gang beside the earlier ones, it preferred a later one."""
+        """Test an assumed order: run the policy on ``gang`` and the gangs that started before its first turn.
+
+        If it now starts them all, it had only preferred a later gang, and its choice of nodes is not to blame.
+        """
         names = {gang, *self.repacking.started[: self.rules.turns(gang)[0].started]}
         snapshot = self._yardstick.snapshot
         if len(names) > len(self.repacking.started):
-            return True
+            return True  # no gang started later
         part = with_gangs(snapshot, tuple(app for app in snapshot.applications if app.name in names))
         return not names <= set(policy(part).admitted)
 
     def _decisions(self, gangs: Collection[str], allowance: Allowance) -> Iterator[tuple[str, Regret]]:
         """Yield for each gang the decision after which it no longer fits.
 
-        That is the one regret (regrets.py) of the question that has only the gang and those before it.
+        We cut the cluster down to the gang and those that had pods at its turn. The solver starts all of them there,
+        and the policy all but this one. The gap is one gang, so the search for regrets finds at most one decision.
         """
         fitting = self._fitting
         for gang in gangs:
@@ -233,10 +248,12 @@ class LossSearch:
             cluster, start = self.repacking.question(turn, {gang: 1}, kept_weight=1)
             if start is None:
                 continue
+            # In the smaller cluster, the gang is the last to be decided.
             others = [name for name in self._order.gangs if name != gang]
             order = DecisionOrder(gangs=(*others, gang), text=self._order.text)
             regrets = regrets_within(Yardstick(cluster, start, ("admission",)), best, order, allowance)
             for regret in regrets:
+                # Express it in terms of the whole cluster again.
                 position = self._order.gangs.index(regret.gang) + 1
                 outcome = regret.outcome and self.repacking.as_whole(regret.outcome, turn, [gang])
                 yield gang, replace(self.with_obstacles(regret, ()), position=position, outcome=outcome)
@@ -244,6 +261,7 @@ class LossSearch:
     def _held_back(self, gang: str, allowance: Allowance) -> HeldBack | None:
         """Return the rule that keeps a gang out, or None if the nodes had no room for it even without a rule."""
         rules, pending = self.rules, self._yardstick.placement.pending
+        # A gang that had no turn is judged at the end of the run.
         turns = [turn.without_holders(pending) for turn in rules.turns(gang)] or [self.repacking.end]
         turns = [turn for turn in turns if self.room.has_nodes(gang, turn)]
         if not turns:
