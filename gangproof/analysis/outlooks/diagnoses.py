@@ -1,7 +1,15 @@
 """Sorts the gangs that lack pods into those that start now and those that are pending, and diagnoses the latter.
 
-A gang is listed as starting only if it does so in every order of events, and no caveat puts that in doubt. Any other
-gang gets a `Diagnosis`: why it waits, who holds what it lacks, and its outlook.
+A gang is *admitted*, that is listed as starting now, only if it passes three tests. `Outlooks._why_pending` applies
+them in turn:
+
+1. It gets its minimum in the likeliest run of the model (`Present.starts_now`).
+2. Other orders of events do not stand in its way. If two new gangs each need the whole quota, the scheduler may see
+   either first. A gang for which this may matter is *racing* (examination.py), and needs a closer look.
+3. No caveat, such as a setting that we do not model, puts its start in the real cluster in doubt (`start_status`).
+
+Any other gang gets a `Diagnosis`: why it waits, who holds what it lacks, and its outlook, which says whether waiting
+will help.
 """
 
 # float: seconds only
@@ -9,7 +17,7 @@ from __future__ import annotations
 
 import contextlib
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
@@ -60,25 +68,24 @@ class Outlooks:
         lacking = (name for name, gang in present.as_read.items() if gang.lacks_pods or name in present.state.looping)
         names = sorted(name for name in lacking if only is None or name in only)
         waiting = [name for name in analysis.waiting() if name in names]
-        starting = {name for name in names if present.starts_now(name)}
+        likely_starters = {name for name in names if present.starts_now(name)}
 
-        found = examine(analysis, present, self._budget, waiting, starting)
+        found = examine(analysis, present, self._budget, waiting, likely_starters)
         self._support = analysis.support  # the runs add caveats
         in_the_model = ModelOutlooks(analysis, present, found, self._budget)
         qualification = Qualification(analysis, present, self._support, self._pools, self._budget)
 
+        def answer_for(name: str) -> Answer:
+            return self._answer(name, in_the_model, qualification, is_waiting=name in waiting)
+
         owners = analysis.cluster.owners()
         pending = []
         for name in names:
-            diagnosis = None
-            if name not in starting or name in found.racing:
-                answer = self._answer(name, in_the_model, qualification, is_waiting=name in waiting)
-                diagnosis = self._unless_sure_to_start(name, answer, found, starts=name in starting)
-            diagnosis = diagnosis or self._doubtful_start(name)
+            diagnosis = self._why_pending(name, found, answer_for, is_likely_starter=name in likely_starters)
             if diagnosis:
                 pending.append(replace(diagnosis, owner=owners.get(name)))
 
-        admitted = starting - {diagnosis.gang for diagnosis in pending}
+        admitted = likely_starters - {diagnosis.gang for diagnosis in pending}
         caveats = self._caveats(admitted)
         samples = self._samples(pending, waiting)
         return Prospects(
@@ -95,6 +102,28 @@ class Outlooks:
         return self._with_status(self._diagnosis(name, self._present.cause(name), Answer(Outlook.UNKNOWN, "")))
 
     # One gang
+
+    def _why_pending(
+        self, name: str, found: Examination, answer_for: Callable[[str], Answer], *, is_likely_starter: bool
+    ) -> Diagnosis | None:
+        """Return the diagnosis for the first of the three tests that a gang fails, or None if it is admitted."""
+        if not is_likely_starter:
+            return self._pending_in_model(name, answer_for(name), is_likely_starter=False)
+        if name in found.racing:
+            answer = answer_for(name)
+            starts_in_every_run = answer.outlook is Outlook.WAIT  # though perhaps not at once
+            if not starts_in_every_run or self._may_be_delayed(name, found):
+                return self._pending_in_model(name, answer, is_likely_starter=True)
+        return self._doubtful_start(name)
+
+    def _may_be_delayed(self, name: str, found: Examination) -> bool:
+        """Return whether another order of events is known to keep a racing gang from starting at once.
+
+        It may depend on which victims of an eviction stop first, or another gang may overtake it. The latter counts
+        only if `gangproof snapshot` has collected the input, which is when it has ``taken_at``.
+        """
+        is_overtaken_in_snapshot = name in found.overtaken and self._analysis.cluster.taken_at
+        return bool(self._analysis.victim_races.get(name) or is_overtaken_in_snapshot)
 
     def _answer(
         self, name: str, in_the_model: ModelOutlooks, qualification: Qualification, *, is_waiting: bool
@@ -113,24 +142,22 @@ class Outlooks:
         except Exhausted as error:
             return Answer(Outlook.UNKNOWN, f"Unknown: {error}.")
 
-    def _unless_sure_to_start(self, name: str, answer: Answer, found: Examination, *, starts: bool) -> Diagnosis | None:
-        """Return None for a gang that ``starts`` at once in the likeliest run, and is sure to start in the others."""
-        is_overtaken_in_snapshot = name in found.overtaken and self._analysis.cluster.taken_at
-        is_delayed = self._analysis.victim_races.get(name) or is_overtaken_in_snapshot
-        if starts and answer.outlook is Outlook.WAIT and not is_delayed:
-            return None
+    def _pending_in_model(self, name: str, answer: Answer, *, is_likely_starter: bool) -> Diagnosis:
+        """Diagnose a gang that fails the first or the second test."""
         if answer.outlook is Outlook.UNKNOWN and self._present.may_need_more(name):
             return self._diagnosis(name, self._partial_start(name), answer)
-        is_likely = starts and answer.outlook in (Outlook.WAIT, Outlook.UNKNOWN)
+        # Any other outlook says that something blocks the gang, which outweighs its start in the likeliest run.
+        is_only_racing = is_likely_starter and answer.outlook in (Outlook.WAIT, Outlook.UNKNOWN)
         diagnosis = self._diagnosis(name, self._present.cause(name), answer)
-        return self._with_status(replace(diagnosis, starts_in_likeliest_order=is_likely))
+        return self._with_status(replace(diagnosis, starts_in_likeliest_order=is_only_racing))
 
     def _doubtful_start(self, name: str) -> Diagnosis | None:
-        """Diagnose a gang that starts in the model, if a caveat puts that in doubt."""
+        """Apply the third test to a gang that starts in the model. Return None if it passes."""
         only_placeholders = self._starts_without_its_pods(name)
         doubt = start_status(self._support, name).reason or only_placeholders
         if not doubt:
             return None
+        # If the only doubt is an admission policy, we can name the condition under which it starts.
         if only_placeholders or start_status(self._support_without_policies, name).is_open:
             answer = Answer(Outlook.UNKNOWN, "Unknown. It starts now in our model, but the real cluster may differ.")
         else:
@@ -152,6 +179,7 @@ class Outlooks:
         return ""
 
     def _partial_start(self, name: str) -> Reason:
+        """Return the reason of a gang that gets its minimum, but not all the pods that its work may need."""
         gang = self._present.state.gangs[name]
         size = len(gang.pods) + sum(gang.waiting.values()) + sum(gang.uncreated.values())
         cause = self._present.cause(name)
@@ -159,12 +187,17 @@ class Outlooks:
         return Reason(text, ReasonCode.UNSUPPORTED)
 
     def _with_status(self, diagnosis: Diagnosis) -> Diagnosis:
-        """Add whether the gang starts now, as every command decides that."""
+        """Mark a diagnosis as open if a caveat or a race means that the gang may start now after all.
+
+        Every command asks `start_status` for that. A reason with the code UNSUPPORTED, as from `_partial_start` and
+        `_doubtful_start`, is open already, so those diagnoses do not come here.
+        """
         name = diagnosis.gang
         race = self._analysis.victim_races.get(name, "")
         if diagnosis.starts_in_likeliest_order:
             status = start_status(self._support, name, race=race or MAY_BE_OVERTAKEN)
         else:
+            # These outlooks do not depend on the gang's rivals.
             is_alone = diagnosis.outlook in (Outlook.NEVER, Outlook.EXTERNAL)
             status = start_status(self._support, name, diagnosis.reason, race=race, is_alone=is_alone)
         return diagnosis.with_status(status)
