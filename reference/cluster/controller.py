@@ -4,8 +4,7 @@ The readers reduce every kind of workload, from a Job to a RayJob, to one `Contr
 needs to know no kind. For example, an Indexed Job with ``backoffLimit: 2`` needs all its pods, replaces two lost ones,
 and fails at the third: ``may_need=ALL_PODS, tolerated_losses=2, on_pod_loss=ABORT``.
 
-A record's fields are of four sorts: which pods the work needs, when late pods are created, what follows the loss of a
-pod, and when the controller gives up. cluster/v1 files store them under these names.
+cluster/v1 files store a record's fields under their names, so a field cannot be renamed.
 """
 
 from __future__ import annotations
@@ -108,7 +107,10 @@ class Controller:
     """How the controller of a gang's workload behaves.
 
     The workload cannot finish without ``needs``, and can finish with ``may_need``. Between the two it may or may not.
+    A *role* is a part of the workload, such as its workers. In a gang, one role is one or more task groups.
     """
+
+    # Which pods the work needs
 
     needs: Needs = Needs.ANY_POD
     """The required pods: it cannot finish with fewer."""
@@ -116,55 +118,68 @@ class Controller:
     """The sufficient pods: it can finish with these."""
     is_elastic: bool = False
     """Whether it may go on below the minimum of its gang."""
-    on_pod_loss: PodLoss = PodLoss.REPLACE
-    loss_rule: str = ""
-    """The setting that causes a restart or an abort."""
+
+    # When late pods are created
+
     late: tuple[str, ...] = ()
     """The task groups whose pods are created only after the workload's other pods are bound."""
-    by_task_group: tuple[tuple[str, PodLoss, str], ...] = ()
-    """The reactions and rules that replace the two above for some task groups."""
-    tolerated_losses: int = 0
-    """How many more pods it replaces before it reacts in another way."""
-    deadline_seconds: int = 0
-    """If not 0, it gives up a workload that has waited for this long."""
-    restarts_left: int | None = None
-    """How often it restarts the workload or a task group before it fails the workload instead."""
-    keeps_failed_pods: bool = False
-    """Whether its bound pods stay when it has failed, at its deadline or for a pod that is not replaced."""
-    has_later_pods: bool = False
-    """Whether it creates more pods as the present ones succeed."""
-    active_seconds: int = 0
-    """If not 0, it gives up the workload this long after its start, even if it runs."""
-    pending_timeouts: tuple[tuple[str, int], ...] = ()
-    """By role, how long a pod may exist without a node before it gives up the workload. 0 is for ever."""
+    prerequisites: tuple[Prerequisite, ...] = ()
+    """A ``late`` task group that has some waits for these, and not for all other pods."""
     depends_on: tuple[Dependency, ...] = ()
     """If there are any, these say when the ``late`` pods are created."""
     jobs: tuple[tuple[str, str], ...] = ()
     """With ``depends_on``, each task group and each replicated job that it has pods of, in the order of the jobs."""
     job_set: str = ""
     """With ``depends_on``, the JobSet as ``namespace/name``. Placeholders do not have its label."""
-    renews_group: bool = False
-    """Whether a restart also replaces the PodGroup, which then loses its quota and its place in the queue."""
-    on_drain: Controller | None = None
-    """How it reacts to the loss of a node, if that differs from an eviction by the scheduler."""
+    has_later_pods: bool = False
+    """Whether it creates more pods as the present ones succeed."""
+
+    # What follows the loss of a pod
+
+    on_pod_loss: PodLoss = PodLoss.REPLACE
+    """The reaction once ``tolerated_losses`` is used up."""
+    loss_rule: str = ""
+    """The setting that causes a restart or an abort."""
+    by_task_group: tuple[tuple[str, PodLoss, str], ...] = ()
+    """The reactions and rules that replace ``on_pod_loss`` and ``loss_rule`` for some task groups."""
+    tolerated_losses: int = 0
+    """How many more pods it replaces before it reacts in another way."""
+    restarts_left: int | None = None
+    """How often it restarts the workload or a task group before it fails the workload instead."""
     after_last_restart: PodLoss = PodLoss.ABORT
     """The reaction once ``restarts_left`` is used up."""
-    deletes_failed_group: bool = False
-    """Whether a pod that is not replaced fails the workload and ends its PodGroup, so that the rest leave the queue."""
+    renews_group: bool = False
+    """Whether a restart also replaces the PodGroup, which then loses its quota and its place in the queue."""
     backs_off_after: int = 0
     """If not 0, it replaces this many or more pods that are lost at once only after their grace period."""
     may_miss_loss: bool = False
     """Whether it fails the workload only if it sees the lost pod before that is gone. Otherwise it replaces the pod."""
-    may_leak_group: bool = False
-    """Whether its Volcano PodGroup may keep its minResources after the workload has ended."""
+    on_drain: Controller | None = None
+    """How it reacts to the loss of a node, if that differs from an eviction by the scheduler."""
+
+    # When the controller gives up waiting or running
+
+    deadline_seconds: int = 0
+    """If not 0, it gives up a workload that has waited for this long."""
+    active_seconds: int = 0
+    """If not 0, it gives up the workload this long after its start, even if it runs."""
     deadline_awaits: tuple[str, ...] = ()
     """The roles, or in a gang the task groups, whose pods must all exist before the deadline starts to pass."""
     deadline_awaits_nodes: bool = False
     """Whether those pods must also be bound."""
     admitted_seconds: int = 0
-    """If not 0, the deadline that applies until then."""
-    prerequisites: tuple[Prerequisite, ...] = ()
-    """A ``late`` task group that has some waits for these, and not for all other pods."""
+    """If not 0, the limit that applies in place of ``deadline_seconds`` until then. Kueue sets it."""
+    pending_timeouts: tuple[tuple[str, int], ...] = ()
+    """By role, how long a pod may exist without a node before it gives up the workload. 0 is for ever."""
+
+    # What stays when the workload has failed or ended
+
+    keeps_failed_pods: bool = False
+    """Whether its bound pods stay when it has failed, at its deadline or for a pod that is not replaced."""
+    deletes_failed_group: bool = False
+    """Whether a pod that is not replaced fails the workload and ends its PodGroup, so that the rest leave the queue."""
+    may_leak_group: bool = False
+    """Whether its Volcano PodGroup may keep its minResources after the workload has ended."""
 
     @property
     def has_stages(self) -> bool:
