@@ -5,7 +5,19 @@ pod on the node that the rule prefers. A required topology adds an outer loop ov
 two pods that must share a rack is tried in the first rack with room for both. If another of its task groups then fails
 there, its pods are released, and the next rack is tried.
 
-A simulation asks this millions of times, so most answers are cached, and sums rule out a gang before any node is read.
+The data comes from `NodeTable` (node_table.py):
+
+- An `Ask` is the minimum of one task group: how many pods, and what each needs. A `Shape` has one for each task group.
+- A `Cell` is some pods of one task group on one node. A placement is a list of cells.
+- ``free`` has a *row* for each resource and a column for each node. Row 0 counts pods, and each pod asks for 1 of it.
+  The types `Row` and `Mask` have a number and a truth value for each node. ``_pooled`` has the sum of each row.
+- A removed node keeps its column, and is False in the mask ``_there``.
+- *Cards* are devices, such as GPUs, that pods can share. A share must fit on one card, which a node's sum does not
+  show. So on the nodes in ``_cards``, pods are added one at a time.
+- ``release(cell, n)`` frees the room of n pods. With a negative n it takes that room, which is how pods are placed.
+
+A simulation asks for a placement millions of times, so most answers are cached, and sums rule out a gang before any
+node is read.
 """
 
 from __future__ import annotations
@@ -49,10 +61,12 @@ class Room(NodeTable):
         super().__init__(cluster)
         self._keeps_topology = keeps_topology
         self._shapes: dict[object, Shape] = {}
+        """By what a gang needs."""
         self._last_shapes: dict[int, tuple[Application, Shape]] = {}
         """By the identity of the task groups, which the jobs of a trace share."""
         self._singles: dict[tuple[str, TaskGroup], Cell] = {}
-        # These depend on the nodes.
+        """The cells of ``take`` and ``give``. Cards remember a share by its cell, so both must use the same object."""
+        # The caches of _admits, _within and is_pool. They depend on the nodes.
         self._allowed: dict[Constraints, Mask | None] = {}
         self._domains: dict[tuple[TopologyConstraint, ...], Row] = {}
         self._pools: dict[Shape, bool] = {}
@@ -69,6 +83,7 @@ class Room(NodeTable):
         known = self._last_shapes.get(id(app.task_groups))
         if known and known[0].task_groups is app.task_groups and known[0].topology == app.topology:
             return known[1]
+        # Task groups with the same rule of distinct nodes get the same number, and then avoid each other's nodes.
         rules = [group.neighbours for group in app.task_groups]
         apart = tuple([rules.index(rule) if needs_distinct_nodes(rule) else None for rule in rules])
         key = (
@@ -79,15 +94,16 @@ class Room(NodeTable):
         shape = self._shapes.get(key)
         if shape is None:
             asks = tuple(map(self._ask, app.task_groups, apart))
-            shape = self._shapes[key] = Shape(asks, self._required(app.topology), self._rows(app.placeholder_ask))
+            pooled = self._amounts_by_row(app.placeholder_ask)
+            shape = self._shapes[key] = Shape(asks, self._required(app.topology), pooled)
         self._last_shapes[id(app.task_groups)] = app, shape
         return shape
 
     def _ask(self, group: TaskGroup, apart_from: int | None = None) -> Ask:
-        amounts = self._rows(group.pod_resource)
+        amounts = self._amounts_by_row(group.pod_resource)
         return Ask(group.min_member, amounts, group.constraints, self._required(group.topology), apart_from)
 
-    def _rows(self, request: Resources) -> tuple[tuple[int, int], ...]:
+    def _amounts_by_row(self, request: Resources) -> tuple[tuple[int, int], ...]:
         return tuple((self._row(name), amount) for name, amount in request.items() if amount > 0)
 
     def _required(self, topology: Sequence[TopologyConstraint]) -> tuple[TopologyConstraint, ...]:
@@ -120,9 +136,9 @@ class Room(NodeTable):
         if self.is_pool(shape) and self.may_fit(shape):
             cells = [Cell(group, ask, 0, ask.count) for group, ask in enumerate(shape.asks) if ask.count]
             for cell in cells:
-                self.release(cell, -cell.pods)
+                self.release(cell, -cell.pods)  # takes the room
             return cells
-        most = 0
+        most_placed = 0
         for domain in self._within(shape.topology, shape.asks, None):
             cells = []
             for group, ask in enumerate(shape.asks):
@@ -130,9 +146,9 @@ class Room(NodeTable):
                     break
             else:
                 return cells
-            most = max(most, sum(cell.pods for cell in cells))
+            most_placed = max(most_placed, sum(cell.pods for cell in cells))
             self.release_all(cells)
-        return most
+        return most_placed
 
     def fits(self, rule: Rule, shape: Shape) -> bool:
         """Return whether ``place`` would succeed."""
@@ -148,7 +164,11 @@ class Room(NodeTable):
         return True
 
     def _place_group(self, rule: Rule, group: int, ask: Ask, outer: Mask | None, cells: list[Cell]) -> bool:
-        """Append the group's cells. After a failure they are those of the last domain that was tried."""
+        """Place task group number ``group`` within the gang's domain ``outer``, and return whether all its pods fit.
+
+        Its cells are appended to ``cells``. After a failure they are those of the last domain that was tried, and the
+        caller releases them. As a domain, None stands for all nodes.
+        """
         before = len(cells)
         if ask.apart_from is not None:
             outer = np.ones_like(self._there) if outer is None else outer.copy()
@@ -160,8 +180,9 @@ class Room(NodeTable):
             left = ask.count
             for node, pods in self._choices(rule, ask, domain):
                 cell, most = Cell(group, ask, node, 0), min(pods, left)
+                # With cards, _steps yields 1 for as long as another pod fits. Otherwise all go in one step.
                 for step in self._steps(ask, node, most) if node in self._cards else (most,):
-                    self.release(cell, -step)
+                    self.release(cell, -step)  # takes the room
                     cell.pods += step
                 if cell.pods:
                     cells.append(cell)
@@ -171,7 +192,7 @@ class Room(NodeTable):
         return False
 
     def _choices(self, rule: Rule, ask: Ask, domain: Mask | None) -> Iterable[tuple[int, int]]:
-        """Return the nodes with room, the best first, and how many pods may go to each in a row."""
+        """Return the nodes with room, the best first, and how many pods each takes before the next is used."""
         counts = self._counts(ask, domain)
         if rule is NodeRule.FIRST_FIT and len(counts) <= _FEW_NODES:
             return [(node, count) for node, count in enumerate(counts.tolist()) if count > 0]
@@ -183,13 +204,14 @@ class Room(NodeTable):
         if rule is NodeRule.BEST_FIT and len(places) > 1:  # a pod only makes its node a better fit
             places = places[left_over(self, ask, places).argsort(kind="stable")]
         if not self._cards:
-            places = places[: ask.count or 1]
+            places = places[: ask.count or 1]  # each of these takes at least one pod
         return zip(places.tolist(), counts[places].tolist(), strict=True)
 
     def _counts(self, ask: Ask, domain: Mask | None) -> Row:
         """Return how many pods each node has room for, without regard to cards."""
         counts: Row | None = None
         for row, amount in ask.amounts:
+            # Skip row 0, the pod count, if no node limits it and the pod asks for something else too.
             if row or self._limit_pods or len(ask.amounts) == 1:
                 by_resource = self.free[row] // amount
                 counts = by_resource if counts is None else np.minimum(counts, by_resource)
