@@ -66,7 +66,7 @@ def known_kinds() -> list[tuple[str, str]]:
 
 
 class Collection(Contents):
-    """Sorts documents into the contents of an input."""
+    """Sorts documents into the fields of `Contents`, such as ``index`` for objects and ``notices`` for warnings."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -76,6 +76,7 @@ class Collection(Contents):
         self._skipped_kinds = SkippedKinds(self.index)
         self.helm = Installations(self)
         self._events: Field | None = None
+        """An EventList, which is a sign of `kubectl cluster-info dump`."""
         self._groups: dict[str, list[str]] = {}
         """By kind, the API groups in which we read it."""
         for group, kind in known_kinds():
@@ -89,13 +90,14 @@ class Collection(Contents):
             self.helm.continue_from(earlier.helm)
 
     def add_document(self, root: Field, is_named: bool) -> None:
-        """Add one document. One that is not a manifest is an error only if the user named its file."""
+        """Add one document. ``is_named`` says that the user named its file, and not just a folder that has it.
+
+        A folder may hold templates and the files of other tools, so an error in one of those only skips it.
+        """
         try:
             self._add_document(root, is_named)
         except ManifestError as error:
-            is_foreign = isinstance(root.value, dict) and "kind" in root.value and "metadata" not in root.value
-            is_foreign = is_foreign and not {"apiVersion", "items"} & root.mapping().keys()
-            if is_named or not (is_foreign or isinstance(error, VariableError)):
+            if is_named or not (_has_kind_but_is_no_object(root) or isinstance(error, VariableError)):
                 raise
             culprit = self.index.object_at(error)
             if culprit is not None:
@@ -103,27 +105,28 @@ class Collection(Contents):
             self.notices.skipped(root, "a document", error)
 
     def _add_document(self, root: Field, is_named: bool) -> None:
-        content = root.value
-        if not root.path:
+        """Recognise a document. Formats share keys, so the more specific tests come first."""
+        if not root.path:  # not an item within another document
             self.documents.append(root)
         if is_named:
             self.named_files.add(root.document.file)
-        if isinstance(content, dict) and MARK in content and "kind" not in content:
-            self._add_native(root)
-        elif self._add_dump(root):
-            pass
-        elif (export := export_of(root)) is not None:
-            for obj, kind, group in exported_objects(export):
-                self._add_object(obj, kind, group, is_named)
-        elif objects := _kindless(root):
-            for item in objects:
-                self._add_kindless(item, is_named)
-        elif self.helm.add_values(root):
-            pass
-        elif not is_named and _is_foreign(content):
-            self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
-        elif self._add_configuration(root):
-            pass
+
+        # First, because YuniKorn's state dump has ``partitions``, as a queues.yaml does.
+        is_cluster_state = self._add_if_cluster_state(root, is_named)
+        if is_cluster_state:
+            return
+        # Before anything is skipped: Helm values can have any keys, and a release that is read later may refer to them.
+        is_helm_values = self.helm.add_values(root)
+        if is_helm_values:
+            return
+
+        content = root.value
+        if not is_named and _is_of_another_tool(content):  # the tests below would take it for ours
+            self._note_not_a_manifest(root)
+        elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
+            self.configs.append(root)  # a queues.yaml
+        elif _is_scheduler_configuration(root):  # before the objects, because some have a kind too
+            self.scheduler_configs.append(root)
         elif isinstance(content, dict) and "kind" in content:
             self._add_objects(root, is_named)
         elif _are_objects(content):
@@ -131,14 +134,37 @@ class Collection(Contents):
                 self.add_document(item, is_named)
         elif isinstance(content, dict) and content.keys() == {"items"} and _are_objects(content["items"]):
             self.add_document(root.need("items", "objects"), is_named)
-        elif root.document.prefix and isinstance(content, dict) and (not content or "LAST DEPLOYED" in content):
-            pass  # Helm prints these between the manifests
-        elif is_named:
+        elif not _is_helm_chatter(root):
+            self._report_unrecognised(root, is_named)
+
+    def _add_if_cluster_state(self, root: Field, is_named: bool) -> bool:
+        """Add a native cluster, a dump, an export or objects without their kind. Return False for anything else."""
+        if isinstance(root.value, dict) and MARK in root.value and "kind" not in root.value:
+            self._add_native(root)
+            return True
+        is_dump = self._add_if_dump(root)
+        if is_dump:
+            return True
+        export = export_of(root)
+        if export is not None:
+            for obj, kind, group in exported_objects(export):
+                self._add_object(obj, kind, group, is_named)
+            return True
+        objects = _kindless(root)
+        for item in objects:
+            self._add_kindless(item, is_named)
+        return bool(objects)
+
+    def _report_unrecognised(self, root: Field, is_named: bool) -> None:
+        if is_named:
             raise root.error(f"{_ANYTHING}; `gangproof example greedy-loses` writes a small example")
-        elif isinstance(content, dict) and {"apiVersion", "metadata", "spec"} <= content.keys():
+        if isinstance(root.value, dict) and {"apiVersion", "metadata", "spec"} <= root.value.keys():
             self.notices.lost_objects(f"skipping the object at {root.location}, which has no kind", "")
         else:
-            self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
+            self._note_not_a_manifest(root)
+
+    def _note_not_a_manifest(self, root: Field) -> None:
+        self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
 
     def _add_native(self, root: Field) -> None:
         if self.native is not None:
@@ -149,17 +175,6 @@ class Collection(Contents):
         self.native = (root, cluster)
         for node in cluster.nodes:
             self.add_node(node, fields[node.name])
-
-    def _add_configuration(self, root: Field) -> bool:
-        """Add a scheduler's configuration. Return False if it is not one."""
-        content = root.value if isinstance(root.value, dict) else {}
-        if "partitions" in content and "kind" not in content:
-            self.configs.append(root)
-        elif content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content or is_kueue_configuration(root):
-            self.scheduler_configs.append(root)
-        else:
-            return False
-        return True
 
     def _add_objects(self, root: Field, is_named: bool) -> None:
         """Add a Kubernetes object, or the items of a list."""
@@ -197,7 +212,7 @@ class Collection(Contents):
         self.count += 1
         return self.count - 1
 
-    def _add_dump(self, root: Field) -> bool:
+    def _add_if_dump(self, root: Field) -> bool:
         """Add a response of YuniKorn's REST API. Return False if it is not one."""
         number = self._next_number()
         known = len(self.dump.nodes)
@@ -274,18 +289,52 @@ def _kindless(root: Field) -> list[Field]:
     return objects if all(is_stored(item) and item.get("kind") is None for item in objects) else []
 
 
-def _is_foreign(content: object) -> bool:
-    """Return whether a document has one of our marks, such as ``kind: Deployment`` in Helm values, only by chance."""
+def _is_scheduler_configuration(root: Field) -> bool:
+    """Return whether a document configures kube-scheduler, Volcano (which has ``tiers``) or Kueue."""
+    content = root.value if isinstance(root.value, dict) else {}
+    return content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content or is_kueue_configuration(root)
+
+
+def _is_helm_chatter(root: Field) -> bool:
+    """Return whether a document is the status or an empty mapping that Helm prints between manifests."""
+    content = root.value
+    is_one_of_several = bool(root.document.prefix)  # such as "document 2: "
+    return is_one_of_several and isinstance(content, dict) and (not content or "LAST DEPLOYED" in content)
+
+
+def _is_of_another_tool(content: object) -> bool:
+    """Return whether a document has ``kind``, ``partitions`` or ``tiers`` only by chance.
+
+    Helm values with ``kind: Deployment`` are an example. This is asked before a document is read.
+    """
     if not isinstance(content, dict):
         return False
     if not isinstance(content.get("kind") or "", str):
-        return "apiVersion" not in content
-    for mark, keys in _CONFIGURATIONS.items():
-        if mark in content and "kind" not in content and "actions" not in content:
-            entries = content[mark] if isinstance(content[mark], list) else [content[mark]]
-            return bool(entries) and not any(isinstance(entry, dict) and keys & entry.keys() for entry in entries)
+        return "apiVersion" not in content  # with one, it is a broken manifest, which must be reported
+    is_ambiguous = "kind" not in content and "actions" not in content  # we take ``actions`` for Volcano's
+    for list_key, entry_keys in _CONFIGURATIONS.items():
+        if is_ambiguous and list_key in content:
+            return _has_only_other_entries(content[list_key], entry_keys)
     is_object = not content.keys().isdisjoint(("apiVersion", "metadata", "items", "spec"))
-    return not is_object and content.get("kind", SCHEDULER_CONFIGURATION) != SCHEDULER_CONFIGURATION
+    # A KubeSchedulerConfiguration needs none of those keys.
+    return "kind" in content and not is_object and content["kind"] != SCHEDULER_CONFIGURATION
+
+
+def _has_only_other_entries(value: object, keys: set[str]) -> bool:
+    """Return whether a list, or a single value, has entries, but none with one of ``keys``."""
+    entries = value if isinstance(value, list) else [value]
+    return bool(entries) and not any(isinstance(entry, dict) and keys & entry.keys() for entry in entries)
+
+
+def _has_kind_but_is_no_object(root: Field) -> bool:
+    """Return whether a document that we have failed to read may never have been meant as a manifest.
+
+    After such a failure, a ``spec`` is not enough to count as one, as it is in ``_is_of_another_tool``.
+    """
+    content = root.value
+    if not isinstance(content, dict) or "kind" not in content or "metadata" in content:
+        return False
+    return root.mapping().keys().isdisjoint(("apiVersion", "items"))
 
 
 def _are_objects(value: object) -> bool:
