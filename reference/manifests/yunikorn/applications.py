@@ -1,8 +1,11 @@
 """YuniKorn's applications: the pods with one application ID, and the gang that their task groups define.
 
-The oldest pod decides the queue and the user. The pod with the task groups is called the origin here. For a Spark
-driver that declares 1 driver and 4 executors, the shim creates 5 placeholders, which are pods that only hold room, and
-the real pods replace them later. The application is one gang, whichever of those pods exist so far.
+YuniKorn has two parts: the *shim* watches Kubernetes and creates and binds pods, and the *core* decides where they go.
+
+The oldest pod decides the queue and the user. The pod with the task groups is called the *origin* here. For a Spark
+driver that declares 1 driver and 4 executors, the shim creates 5 *placeholders*, which are pods that only hold room.
+The *real* pods, which are all the others, replace them later. The application is one gang, whichever of those pods
+exist so far. Its *header* is its `Application` before the task groups are added.
 
 Without task groups, each waiting pod is a gang of one.
 """
@@ -65,6 +68,7 @@ from reference.manifests.yunikorn.users import user_of
 from reference.parsing.document import Field, ManifestError
 
 _FAILURES: Final = ("ResourceReservationTimeout", "ApplicationRejected")
+"""The reasons in a failed pod's status which show that its whole application has failed."""
 _COMPLETING_MICROSECONDS: Final = 30_000_000
 """How long the core keeps an application after its last pod has ended."""
 
@@ -118,28 +122,36 @@ class ApplicationReader:
         return "" if self._unique_ids else f"yunikorn-{pod.namespace}-autogen"
 
     def _application(self, name: str, pods: list[Pod]) -> None:
-        builder = self._builder
+        """Add one application, as a gang if it has an origin, and otherwise pod by pod. ``pods`` are oldest first."""
         active = [pod for pod in pods if pod.is_active]
         origin = self._origin(name, pods)
         if origin is None and not active:
             return
         user = user_of(pods[0], self._notices)
         header = Application(name, self._queues.queue_of(name, pods, user), (), user=user)
+
         if leftovers := self._leftover_placeholders(name, pods):
             for pod in pods:
                 if pod in leftovers:  # no pod replaces them and no timer removes them, so they are plain load
-                    builder.run(pod, header.queue, replace(header, name=f"{name} (placeholders)"))
+                    self._builder.run(pod, header.queue, replace(header, name=f"{name} (placeholders)"))
             active = [pod for pod in active if pod not in leftovers]
             pods = [pod for pod in pods if pod not in leftovers]
-        if origin is not None and pods:
+
+        if origin is None:
+            self._without_gang(header, active)
+        elif pods:
             self._gang(header, origin, without_created(pods) if application_id(origin) else pods)
+            for pod in active:
+                self._amend_if_running(pod)
+
+    def _without_gang(self, header: Application, active: list[Pod]) -> None:
+        """Add each bound pod as load, and each waiting one as a gang of one."""
         for pod in active:
-            if origin is None and pod.is_bound:
-                builder.run(pod, header.queue, header)
-            elif origin is None:
+            if pod.is_bound:
+                self._builder.run(pod, header.queue, header)
+                self._amend_if_running(pod)
+            else:
                 self._single(header, pod)
-            if pod.is_bound and pod.full_name in builder.running:
-                self._amend(pod)
 
     def _leftover_placeholders(self, name: str, pods: list[Pod]) -> set[Pod]:
         """Note a placeholder timeout that is long overdue, and return the placeholders that no pod waits for."""
@@ -256,8 +268,10 @@ class ApplicationReader:
                         if rule.key == NODE_NAME and rule.operator is Operator.IN and rule.values:
                             self.required_nodes[name] = rule.values[0]
 
-    def _amend(self, pod: Pod) -> None:
-        """Add what only YuniKorn knows of a bound pod."""
+    def _amend_if_running(self, pod: Pod) -> None:
+        """Add what only YuniKorn knows of a pod, if the builder has it as a running one."""
+        if not (pod.is_bound and pod.full_name in self._builder.running):
+            return
         bound = self._builder.running[pod.full_name]
         stated = pod.annotations.raw.get(ALLOW_PREEMPTION)
         preemptable = stated == "true" or (stated != "false" and bound.priority_class not in self._opted_out)
@@ -269,31 +283,40 @@ class ApplicationReader:
             self.required_nodes[bound.name] = pod.node
 
     def _gang(self, header: Application, origin: Pod, pods: list[Pod]) -> None:
+        """Add an application as one gang, whether it still reserves room, runs or has finished."""
         builder = self._builder
         policy = next(filter(None, (pod.annotations.first(POLICY) for pod in (origin, *pods))), None)
         style, timeout = read_policy(policy, self._notices)
         self._note_unknown_keys(header.name, origin, policy)
+
         active = [pod for pod in pods if pod.is_active]
-        real = [pod for pod in pods if not is_placeholder(pod) and not pod.is_terminating]
-        runs = any(pod.is_bound for pod in real)
-        # Once a real pod has had a node, the shim creates no more placeholders.
-        started = runs or (bool(active) and any(pod.state is PodState.SUCCEEDED for pod in real))
+        undeleted_real = [pod for pod in pods if not is_placeholder(pod) and not pod.is_terminating]
+        runs = any(pod.is_bound for pod in undeleted_real)
+        # Once a real pod has had a node, the shim creates no more placeholders. If all such pods have ended, the others
+        # are simply placed one by one. While one runs, we keep the gang, so that it can be seen to lack its minimum.
+        is_one_by_one = not runs and bool(active) and any(pod.state is PodState.SUCCEEDED for pod in undeleted_real)
+        started = runs or is_one_by_one
         age = 0 if started else self._age_at_restart(active)
         header = replace(
             header,
             style=style,
             placeholder_timeout_seconds=max(timeout - age, 1) if age else timeout,
             priority=builder.priorities.value(origin.spec),
-            is_gang=runs or not started,
+            is_gang=not is_one_by_one,
         )
+
         minimum = None
         groups = self._groups(origin) if TASK_GROUPS in origin.annotations else ()
         if groups:
-            parts = self._task_group_parts(header.name, origin, active, real, started)
-            if runs:
-                minimum = self._unmet_minimum(header.name, pods, sum(group.min_member for group in groups))
-        else:
+            parts = self._task_group_parts(header.name, origin, active, undeleted_real, started)
+            declared = sum(group.min_member for group in groups)
+            if runs and _has_lost_pods(pods, declared):
+                minimum = _unmet_minimum(pods, declared)
+                if minimum is None:
+                    self._doubt_lost_pods(header.name, pods, declared)
+        else:  # an operator adds the task groups (_gets_task_groups), so we derive them from the workload
             parts, _ = workload_parts(pods, builder.shapes)
+
         finished = all(pod.is_terminating for pod in active)
         hold = _in_failed_application(header.name, pods)
         status = builder.add(pods[0], header, parts, active, minimum=minimum, hold=hold, finished=finished)
@@ -311,7 +334,7 @@ class ApplicationReader:
             note_unknown_parameters(policy, ignored)
 
     def _task_group_parts(
-        self, gang: str, origin: Pod, active: list[Pod], real: list[Pod], started: bool
+        self, gang: str, origin: Pod, active: list[Pod], undeleted_real: list[Pod], started: bool
     ) -> list[Part]:
         """Return a part for each task group, and then those of the waiting pods that are in none."""
         members: dict[str, list[Pod]] = {}
@@ -324,7 +347,7 @@ class ApplicationReader:
             own = members.pop(group.name, [])
             parts.append(self._parts.of(gang, self._as_admitted(origin, group, own), own, started))
         others = [pod for own in members.values() for pod in own if pod.is_waiting and not is_placeholder(pod)]
-        if pod_count(others) > 1 and not any(task_group_name(pod) for pod in real):
+        if pod_count(others) > 1 and not any(task_group_name(pod) for pod in undeleted_real):
             text = f"no pod of {gang} has the annotation task-group-name, so none can replace a placeholder"
             self._notices.finding(others[0].source, text)
             self._notices.caveats[Caveat("task-group-name", text, gang)] = None
@@ -332,7 +355,7 @@ class ApplicationReader:
             text = f"{gang} does not define the task group {task_group_name(pod)!r}: it has no placeholders"
             self._notices.finding(pod.source, text)
         if text := self._parts.unused_placeholders(gang, self._groups(origin), by_group, started):
-            replaces_none = not started and pod_count(others) == pod_count(real)
+            replaces_none = not started and pod_count(others) == pod_count(undeleted_real)
             subject = CaveatCode.ONLY_PLACEHOLDERS.value if replaces_none else "unused placeholders"
             self._notices.caveats[Caveat(subject, text, gang, effects=Effect.FREES_ROOM)] = None
         return parts + split_by_shape("(no task group)", others, 0, self._builder.shapes)
@@ -360,21 +383,43 @@ class ApplicationReader:
             return 0
         return (restart - created) // 1_000_000
 
-    def _unmet_minimum(self, gang: str, pods: list[Pod], minimum: int) -> int | None:
-        """Return the minimum of a started gang that has lost pods, unless YuniKorn still has something to place."""
-        kept = [pod for pod in pods if (pod.is_active or pod.state is PodState.SUCCEEDED) and not pod.is_terminating]
-        real = [pod for pod in kept if not is_placeholder(pod)]
-        is_short = any(pod.has_missing_peer for pod in real) or not any(pod.owners or pod.is_template for pod in real)
-        if not is_short or pod_count(real) >= minimum or any("spark-role" in pod.labels for pod in real):
-            return None
-        if not any(pod.is_waiting or is_placeholder(pod) for pod in kept):
-            return minimum - sum(pod.state is PodState.SUCCEEDED for pod in real)
-        if not any(pod.is_template for pod in real):
-            text = f"{gang} has only {len(real)} of its {minimum} pods, and the others may never be created"
-            self._notices.caveats[Caveat("lost pods", text, gang, effects=Effect.BLOCKS | Effect.EVICTS)] = None
-            for pod in real:
-                pod.has_failing_peer = True
+    def _doubt_lost_pods(self, gang: str, pods: list[Pod], declared: int) -> None:
+        """Add a caveat that a gang's lost pods may never come, and mark the others as pods that may then hang."""
+        members = _remaining_members(pods)
+        if any(pod.is_template for pod in members):  # its controller still creates pods
+            return
+        text = f"{gang} has only {len(members)} of its {declared} pods, and the others may never be created"
+        self._notices.caveats[Caveat("lost pods", text, gang, effects=Effect.BLOCKS | Effect.EVICTS)] = None
+        for pod in members:
+            pod.has_failing_peer = True
+
+
+def _remains(pod: Pod) -> bool:
+    """Return whether a pod is active or has done its work, and is not being deleted."""
+    return (pod.is_active or pod.state is PodState.SUCCEEDED) and not pod.is_terminating
+
+
+def _remaining_members(pods: list[Pod]) -> list[Pod]:
+    """Return the pods that count towards the minimum of a started gang."""
+    return [pod for pod in pods if _remains(pod) and not is_placeholder(pod)]
+
+
+def _has_lost_pods(pods: list[Pod], declared: int) -> bool:
+    """Return whether a started gang has fewer pods than its task groups have ``declared``, and none is known to come.
+
+    Spark is exempt, because a driver creates its executors itself.
+    """
+    members = _remaining_members(pods)
+    has_controller = any(pod.owners or pod.is_template for pod in members)
+    may_stay_short = any(pod.has_missing_peer for pod in members) or not has_controller
+    return may_stay_short and pod_count(members) < declared and not any("spark-role" in pod.labels for pod in members)
+
+
+def _unmet_minimum(pods: list[Pod], declared: int) -> int | None:
+    """Return how many pods must run in a gang that has lost some, or None while a pod waits or a placeholder stays."""
+    if any(pod.is_waiting or is_placeholder(pod) for pod in pods if _remains(pod)):
         return None
+    return declared - sum(pod.state is PodState.SUCCEEDED for pod in _remaining_members(pods))
 
 
 def _in_failed_application(name: str, pods: list[Pod]) -> Reason | None:
