@@ -79,7 +79,11 @@ class Request:
 
 
 class FutureRequests:
-    """The requests of one gang. They have only the labels with ``keys``, so that most gangs make equal requests."""
+    """The requests of one gang.
+
+    ``keys`` are the label keys that the admission policies select by (admission_policies.py). Other labels cannot
+    change a match, so we leave them out. Most gangs then make equal requests, which are matched only once.
+    """
 
     def __init__(self, gang: GangStatus, cluster: Cluster, contents: Contents, keys: Set[str]) -> None:
         self._gang = gang
@@ -89,19 +93,21 @@ class FutureRequests:
         self._pods = [pod for pod in contents.members.get(gang.name, ()) if pod.is_active]
         self._workloads = list({id(pod.workload): pod.workload for pod in self._pods if pod.workload}.values())
         self._source = contents.notices.source(PlaceOf.GANG, gang.name)
+        """The object that defines the gang, such as its PodGroup."""
         self._is_waiting = gang.state is not GangState.RUNNING or any(pod.is_waiting for pod in self._pods)
         self._is_spark = any("spark-role" in pod.labels for pod in self._pods)
-        self._inherited = self._inherited_labels()
+        self._inherited_labels = self._find_inherited_labels()
+        """The labels that an object made for this gang may have. None means any."""
 
     def __iter__(self) -> Iterator[Request]:
         needs_pods = self._needs_new_pods()
         yield from self._creations(Effect.BLOCKS if needs_pods else Effect.BLOCKS_REPLACEMENT)
         if self._needs_new_placeholders():
-            yield Request("CREATE", CORE, "pods", self._inherited)
+            yield Request("CREATE", CORE, "pods", self._inherited_labels)
         needs_nodes = self._is_waiting or needs_pods
         for resource in ("pods/binding", "bindings"):
             effects = REFUSED_BINDING if needs_nodes else Effect.BLOCKS_REPLACEMENT
-            yield Request("CREATE", CORE, resource, self._inherited, effects)
+            yield Request("CREATE", CORE, resource, self._inherited_labels, effects)
         yield from self._deletions()
         yield from self._group_records()
         if needs_nodes:
@@ -133,10 +139,12 @@ class FutureRequests:
         for labels in self._pod_labels():
             yield Request("CREATE", CORE, "pods", labels, effects)
         for group, resource in self._children():
-            yield Request("CREATE", group, resource, self._inherited, effects)
+            yield Request("CREATE", group, resource, self._inherited_labels, effects)
         for workload in self._workloads:
             for owner in (workload.source, *workload.embedded):
-                yield from (Request("CREATE", *companion, self._inherited, effects) for companion in companions(owner))
+                yield from (
+                    Request("CREATE", *companion, self._inherited_labels, effects) for companion in companions(owner)
+                )
         for owner in (workload.source for workload in self._workloads):
             if owner.created is None:  # a manifest, or a workload that a fix submits again
                 yield Request("CREATE", *_resource_of(owner), self._labels(owner.labels().raw))
@@ -155,20 +163,22 @@ class FutureRequests:
         yield Request("UPDATE", CORE, "pods/status", None, Effect.PROTECTS_VICTIMS)  # the condition DisruptionTarget
         yield Request("DELETE", CORE, "pods", None, Effect.PROTECTS_VICTIMS)
         if self._needs_new_placeholders() or any(map(is_placeholder, self._pods)):
-            yield Request("DELETE", CORE, "pods", self._inherited)  # a pod is bound after its placeholder has gone
+            yield Request(
+                "DELETE", CORE, "pods", self._inherited_labels
+            )  # a pod is bound after its placeholder has gone
         if not self._is_waiting and any(workload.source.kind in _ENDED_BY_DELETION for workload in self._workloads):
-            yield Request("DELETE", CORE, "pods", self._inherited)
+            yield Request("DELETE", CORE, "pods", self._inherited_labels)
         if not self._is_waiting and any(workload.source.kind == "RayJob" for workload in self._workloads):
-            yield Request("DELETE", *_RAY_CLUSTER, self._inherited)
+            yield Request("DELETE", *_RAY_CLUSTER, self._inherited_labels)
 
     def _group_records(self) -> Iterator[Request]:
         system = self._cluster.system
         exists = self._gang.kind in ("PodGroup", "Workload") and self._source is not None and is_stored(self._source)
         for group, resource in _GROUPS.get(system, _NATIVE_GROUPS):
             if self._is_waiting:
-                yield from _written(group, resource, self._inherited, exists=exists)
+                yield from _written(group, resource, self._inherited_labels, exists=exists)
             elif group == "kueue.x-k8s.io":  # it keeps its quota until it is marked as finished
-                yield Request("UPDATE", group, f"{resource}/status", self._inherited)
+                yield Request("UPDATE", group, f"{resource}/status", self._inherited_labels)
 
     def _resumption(self, needs_pods: bool) -> Iterator[Request]:
         """Kueue removes the scheduling gates of pods, and resumes jobs."""
@@ -177,7 +187,7 @@ class FutureRequests:
         if needs_pods:
             for owner in (workload.source for workload in self._workloads):
                 yield Request("UPDATE", *_resource_of(owner), self._labels(owner.labels().raw))
-            yield from (Request("UPDATE", *child, self._inherited) for child in self._children())
+            yield from (Request("UPDATE", *child, self._inherited_labels) for child in self._children())
 
     def _group_annotations(self, needs_pods: bool) -> Iterator[Request]:
         """Volcano schedules a pod that names no PodGroup only after its controller has added that annotation."""
@@ -203,11 +213,11 @@ class FutureRequests:
         return is_supplied or any(pod.spec.mapping().get("resourceClaims") for pod in self._pods)
 
     def _pod_labels(self) -> set[ObjectLabels | None]:
-        if self._inherited is None:
+        if self._inherited_labels is None:
             return {None}
-        return {self._labels(pod.labels.raw, self._inherited.possible) for pod in self._pods}
+        return {self._labels(pod.labels.raw, self._inherited_labels.possible) for pod in self._pods}
 
-    def _inherited_labels(self) -> ObjectLabels | None:
+    def _find_inherited_labels(self) -> ObjectLabels | None:
         """Controllers copy labels from any part of a workload to the objects that they make for it."""
         lacks_templates = not self._workloads and self._needs_new_pods() and all(map(_exists, self._pods))
         if lacks_templates or self._is_spark:  # a Spark driver labels its executors as it likes

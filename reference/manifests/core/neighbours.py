@@ -2,7 +2,7 @@
 
 A rule selects other pods by their labels and their namespaces. A pod's namespace is stored as one more label, so that
 one selector can express both: in the namespace ``ml``, ``matchLabels: {app: db}`` becomes "app in (db), and namespace
-in (ml)".
+in (ml)". Below, ``own`` holds the labels of the pod that has the rule, including that one.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ Namespaces = Mapping[str, Mapping[str, str]]
 """The labels of each namespace."""
 
 _KEY_LISTS: Final = {"matchLabelKeys": Operator.IN, "mismatchLabelKeys": Operator.NOT_IN}
+"""These list label keys. The other pod's value must equal that of the rule's own pod, or differ from it."""
 _NOBODY: Final = Requirement(NAMESPACE, Operator.IN, ())
 """No pod meets this."""
 
@@ -36,7 +37,10 @@ _NOBODY: Final = Requirement(NAMESPACE, Operator.IN, ())
 def read_neighbours(
     members: Mapping[str, Field], labels: Mapping[str, str], namespace: str, namespaces: Namespaces | None = None
 ) -> InterPodConstraints:
-    """Read the ``members`` of a pod spec or a task group. Host ports are read by ``read_host_ports``."""
+    """Read the rules in ``members``, which are the fields of a pod spec or a task group, by key.
+
+    Without ``namespaces``, only the pod's own is known. Host ports are read by ``read_host_ports``.
+    """
     own = {**labels, NAMESPACE: namespace}
     if not members:
         return InterPodConstraints(tuple(sorted(own.items())))
@@ -112,15 +116,21 @@ def selected_keys(rules: InterPodConstraints) -> Iterator[str]:
 
 
 def _term(term: Field, own: Mapping[str, str], namespaces: Namespaces) -> PodAffinityTerm:
-    named = {name.string() for name in term.list_of("namespaces")}
-    chosen = term.get("namespaceSelector")
-    if chosen is None:
-        named = named or {own[NAMESPACE]}
-    elif selector := read_label_selector(chosen):
-        named |= {name for name, labels in namespaces.items() if matches_all(selector, labels)}
-    else:
-        return PodAffinityTerm(_topology_key(term), _selector(term, own, None))
-    return PodAffinityTerm(_topology_key(term), _selector(term, own, tuple(sorted(named))))
+    searched = _searched_namespaces(term, own[NAMESPACE], namespaces)
+    return PodAffinityTerm(_topology_key(term), _selector(term, own, searched))
+
+
+def _searched_namespaces(term: Field, own_namespace: str, namespaces: Namespaces) -> tuple[str, ...] | None:
+    """Return the namespaces in which a term looks for pods, or None for all of them."""
+    listed = {name.string() for name in term.list_of("namespaces")}
+    stated_selector = term.get("namespaceSelector")
+    if stated_selector is None:
+        return tuple(sorted(listed or {own_namespace}))
+    selector = read_label_selector(stated_selector)
+    if not selector:  # ``namespaceSelector: {}`` also matches those that the input does not show
+        return None
+    selected = {name for name, labels in namespaces.items() if matches_all(selector, labels)}
+    return tuple(sorted(listed | selected))
 
 
 def _spread(constraint: Field, own: Mapping[str, str]) -> SpreadConstraint:
@@ -137,6 +147,7 @@ def _topology_key(term: Field) -> str:
 
 
 def _selector(term: Field, own: Mapping[str, str], namespaces: tuple[str, ...] | None) -> Selector:
+    """Return the selector of a rule, limited to ``namespaces``. With None, it matches pods in any namespace."""
     found = list(read_label_selector(term.get("labelSelector")))
     if _NOBODY in found:
         return (_NOBODY,)

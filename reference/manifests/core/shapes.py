@@ -3,6 +3,10 @@
 A large cluster has 100,000 pods and few different specs. So each part of a shape is parsed once, and found again by its
 JSON text. Two workers that differ only in a label such as their index, which no selector reads, also have the same
 ``key``. That is how they come to be one task group.
+
+A shape's ``constraints`` are about nodes. Its ``neighbours`` are about other pods: its affinity, spread and host ports,
+and its own labels, by which other pods select it. They include ``default_spread``, a selector for the pod's *peers*:
+the pods of the same Services and owner, from which kube-scheduler spreads it by default.
 """
 
 from __future__ import annotations
@@ -44,8 +48,10 @@ from reference.manifests.core.templates import mapping_at
 from reference.parsing.document import Field, ManifestError
 
 _encode: Final = msgspec.json.Encoder(decimal_format="number").encode  # cache keys, much faster than repr
-_rules_of: Final = attrgetter(*(field.name for field in fields(InterPodConstraints) if field.name != "labels"))
-_RULES: Final[tuple[str, str]] = ("affinity", "topologySpreadConstraints")
+_without_labels: Final = attrgetter(*(field.name for field in fields(InterPodConstraints) if field.name != "labels"))
+"""Returns all other fields of a shape's ``neighbours``, as a tuple."""
+_NEIGHBOUR_FIELDS: Final[tuple[str, str]] = ("affinity", "topologySpreadConstraints")
+"""The fields of a pod spec that can select other pods."""
 
 
 @dataclass(slots=True, unsafe_hash=True)
@@ -64,25 +70,29 @@ class Shape:
         tolerations = tuple(dict.fromkeys(own.tolerations + constraints.tolerations))
         return replace(self, constraints=interned(replace(own, node_selector=selector, tolerations=tolerations)))
 
-    def spreading_like(self, pod: InterPodConstraints) -> Shape:
-        """Return the shape with the peers of ``pod``, and with the labels that make it one of them."""
-        if not pod.default_spread:
+    def spreading_like(self, other: InterPodConstraints) -> Shape:
+        """Return the shape with the peers of ``other``, which are a pod's ``neighbours``.
+
+        It also gets that pod's labels that ``default_spread`` reads, so that it counts as one of the peers.
+        """
+        if not other.default_spread:
             return self
-        keys = {rule.key for rule in pod.default_spread}
-        labels = {**self.neighbours.label_map, **{key: value for key, value in pod.labels if key in keys}}
-        own = replace(self.neighbours, labels=tuple(sorted(labels.items())), default_spread=pod.default_spread)
-        return replace(self, neighbours=own)
+        keys = {requirement.key for requirement in other.default_spread}
+        labels = {**self.neighbours.label_map, **{key: value for key, value in other.labels if key in keys}}
+        neighbours = replace(self.neighbours, labels=tuple(sorted(labels.items())), default_spread=other.default_spread)
+        return replace(self, neighbours=neighbours)
 
     def claiming(self, claimed: Claimed) -> Shape:
-        """Return the same pod with the effects of its claims."""
-        rules = self.constraints
-        near = self.neighbours
+        """Return the same pod with the effects of its claims of volumes and devices."""
+        constraints = self.constraints
+        neighbours = self.neighbours
         if claimed.terms:
-            rules = interned(replace(rules, affinity_terms=both(rules.affinity_terms, claimed.terms)))
+            terms = both(constraints.affinity_terms, claimed.terms)
+            constraints = interned(replace(constraints, affinity_terms=terms))
         if claimed.shared_volume:
-            labels = tuple(sorted((*near.labels, (SHARED_VOLUME, claimed.shared_volume))))
-            near = replace(near, labels=labels, affinity=(*near.affinity, *claimed.affinity))
-        return Shape(self.request + claimed.request, rules, near, self.priority)
+            labels = tuple(sorted((*neighbours.labels, (SHARED_VOLUME, claimed.shared_volume))))
+            neighbours = replace(neighbours, labels=labels, affinity=(*neighbours.affinity, *claimed.affinity))
+        return Shape(self.request + claimed.request, constraints, neighbours, self.priority)
 
 
 class Shapes:
@@ -96,6 +106,7 @@ class Shapes:
         for namespace in index.of(CORE, "Namespace"):
             self.namespaces[namespace.name] = {**namespace.labels().raw, NAMESPACE_NAME: namespace.name}
         self._budgets = index.of(*BUDGET)
+        # The caches of ``of``, ``key``, and the parts of a shape.
         self._shapes: dict[Pod, Shape] = {}
         self._keys: dict[Hashable, Shape] = {}
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
@@ -132,10 +143,10 @@ class Shapes:
             return replace(shape, constraints=replace(shape.constraints, affinity_terms=terms))
         return shape
 
-    def _with_peers(self, rules: InterPodConstraints, peers: Selector) -> InterPodConstraints:
-        key = id(rules), id(peers)  # replicas share both objects, which live as long as this one
+    def _with_peers(self, neighbours: InterPodConstraints, peers: Selector) -> InterPodConstraints:
+        key = id(neighbours), id(peers)  # replicas share both objects, which live as long as this one
         if key not in self._spreading:
-            self._spreading[key] = replace(rules, default_spread=peers)
+            self._spreading[key] = replace(neighbours, default_spread=peers)
         return self._spreading[key]
 
     def drop_rules(self, pod: Pod) -> None:
@@ -153,7 +164,7 @@ class Shapes:
         shape = self.of(pod)
         selected = self._selected_with_budgets.get(pod.namespace, self._selected)
         labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in selected) if selected else ()
-        key = shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours)
+        key = shape.request, shape.constraints, shape.priority, labels, _without_labels(shape.neighbours)
         found = self._keys.get(key)
         if found is None:
             found = self._keys[key] = replace(shape, neighbours=replace(shape.neighbours, labels=labels))
@@ -184,17 +195,20 @@ class Shapes:
 
     @cached_property
     def _selected(self) -> set[str]:
-        """The label keys that the rules of some pod read."""
+        """The label keys that the selectors in some pod's ``neighbours`` read."""
         keys: set[str] = set()
         for pod in self._pods:
-            if pod.is_active and (pod.claimed.affinity or not pod.spec.mapping().keys().isdisjoint(_RULES)):
+            if pod.is_active and (pod.claimed.affinity or not pod.spec.mapping().keys().isdisjoint(_NEIGHBOUR_FIELDS)):
                 with contextlib.suppress(ManifestError):  # reported when the pod's own gang is read
                     keys.update(selected_keys(self.of(pod).neighbours))
         return keys
 
     @cached_property
     def _selected_with_budgets(self) -> dict[str, set[str]]:
-        """By namespace, if it has a disruption budget. A waiting pod may be bound, and then be preempted."""
+        """For each namespace with disruption budgets, those keys and the ones that its budgets read.
+
+        They matter for a waiting pod too, because it may be bound, and then be preempted.
+        """
         found: dict[str, set[str]] = {}
         for budget in self._budgets:
             keys = found.setdefault(budget.namespace, set(self._selected))
@@ -216,9 +230,9 @@ class Shapes:
         )
         key = _encode((namespace, labels, ports, between_pods))
         if key not in self._neighbours:
-            members = {name: spec.child(name, raw[name]) for name in _RULES if raw.get(name) is not None}
-            rules = read_neighbours(members, labels, namespace, self.namespaces)
-            self._neighbours[key] = replace(rules, host_ports=ports) if ports else rules
+            members = {name: spec.child(name, raw[name]) for name in _NEIGHBOUR_FIELDS if raw.get(name) is not None}
+            neighbours = read_neighbours(members, labels, namespace, self.namespaces)
+            self._neighbours[key] = replace(neighbours, host_ports=ports) if ports else neighbours
         return Shape(request, constraints, self._neighbours[key], self._priorities.of(spec))
 
 
