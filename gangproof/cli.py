@@ -228,7 +228,12 @@ def main(arguments: list[str] | None = None) -> None:
 def run(arguments: list[str] | None = None) -> int:
     """Run the command line and return the exit status. Bad input is reported in one line, without a traceback."""
     try:
-        with explain_platform("this command"), isolating(), pipes_read_once(), on_terminal():
+        with (
+            explain_platform("this command"),  # on Windows, a missing POSIX module gets a message, not a traceback
+            isolating(),  # the file of a user's policy or property runs in a process of its own
+            pipes_read_once(),  # a command may read an input twice, but a pipe gives its content only once
+            on_terminal(),  # progress bars are for commands; a script that calls the API gets none
+        ):
             status = cli.main(args=arguments, prog_name="gangproof", standalone_mode=False)
         sys.stdout.flush()
         return status if isinstance(status, int) else 0
