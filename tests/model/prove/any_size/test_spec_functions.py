@@ -73,6 +73,7 @@ def design({parameters}, quota: int = 6, policy: Gate = Gate.EXACT) -> Machine:
     def every_gang_starts(j: Job):
         return started[j]
 
+    _ = policy  # few cases decide by it, and a parameter that is never read is an error
     return m
 """
 PARTS = {
