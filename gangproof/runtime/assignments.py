@@ -48,6 +48,8 @@ class Assignment:
     statement: Statement
     run: CellRun
     inputs: tuple[Assignment, ...]
+    repeats: Assignment | None = None
+    """The previous assignment of the name, if it has the same text and no inputs, like a second import."""
 
 
 def statements_in(source: str) -> list[Statement]:
@@ -66,7 +68,9 @@ def after(earlier: Mapping[str, Assignment], statements: Iterable[Statement], ru
     for statement in statements:
         names = statement.reads | _read_by_calls(statement.calls, latest)
         inputs = tuple(latest[name] for name in sorted(names) if name in latest)
-        latest[statement.name] = Assignment(statement, run, inputs)
+        previous = latest.get(statement.name)
+        is_repeat = previous is not None and previous.statement.text == statement.text and not inputs
+        latest[statement.name] = Assignment(statement, run, inputs, repeats=previous if is_repeat else None)
     return latest
 
 

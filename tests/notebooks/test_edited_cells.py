@@ -202,7 +202,8 @@ def edit_guard(notebook):
     ],
 )
 def test_no_engine_decides_a_machine_that_is_out_of_date(notebook, call):
-    sized = "def sized(size: int = 1):\n    v = gangproof.vary(new)\n    v.scope('two', 'More.', size=2)\n    return v"
+    body = ["del size", "v = gangproof.vary(new)", "v.scope('two', 'More.', size=2)", "return v"]
+    sized = "\n    ".join(["def sized(size: int = 1):", *body])
     notebook.run("sized", sized)
     notebook.run("first change", 'new.add_guard("take", lambda: used() < 2)')
     assert notebook.run("check", f"gangproof.{call}.outcome") is not Outcome.UNKNOWN

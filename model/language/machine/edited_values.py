@@ -29,9 +29,12 @@ def first_outdated(used: Iterable[Assignment], notebook: Notebook) -> Assignment
             continue
         seen.add(assignment)
         then, now = assignment.run, notebook.now(assignment.run)
-        if notebook.is_deleted(then):
+        is_removed = notebook.is_deleted(then) or not _texts(name, now)
+        if is_removed and assignment.repeats is not None:
+            pending.append(assignment.repeats)  # a new kernel takes the same value from there
+        elif notebook.is_deleted(then):
             return assignment
-        if now is then:
+        elif now is then:
             pending += assignment.inputs
         elif name in then.simple_values:
             if (name, then.simple_values[name]) not in notebook.simple_values_of(now).items():
