@@ -191,8 +191,7 @@ def test_pods_that_are_proposed_in_two_blocks_are_drawn_once():
 
 def test_placeholders_that_time_out_are_drawn_as_they_were():
     shown = texts(first_picture(gangproof.compare(ROOT / "examples/stuck-gangs", witness=False)))
-    assert "vision *" in shown  # the regret
-    shown = [each.removesuffix(" *") for each in shown]
+    assert not any(each.endswith("*") for each in shown)  # the answer blames a quota, and no placement
     assert [each for each in shown if each.endswith(" of 4")][:4] == ["2 of 4", "2 of 4", "0 of 4", "0 of 4"]
     assert {"speech", "vision"} <= set(shown)
 
