@@ -5,6 +5,11 @@ which has the best solution and a proved bound on the objective.
 
 CP-SAT is wrong for large numbers, so it only gets a `SafeModel`. That may have split the objective into digits. For
 example, to minimise 2**35 * x + y, the engine first minimises the high digit x, keeps it, and then minimises y.
+
+*Work* is measured in CP-SAT's *deterministic seconds*, which count operations and so do not depend on the machine's
+speed. An `Effort` is the caller's budget. Its ``patience`` is the work of the brief search, and its ``gap`` says how
+near to the bound a solution is good enough, as a fraction. A `Watch` receives progress, and can stop the search from
+another thread.
 """
 
 # float: seconds only
@@ -25,7 +30,7 @@ from solver_placement.effort import Effort, Watch
 from solver_placement.safe_numbers import SafeModel, set_hint, sum_of
 
 STEP = 0.1
-"""Deterministic seconds of a second attempt that count as one step."""
+"""The work that the second attempt of `run` gets for each of ``Effort.steps``, in deterministic seconds."""
 _LEAST_SECONDS = 0.05
 """With less time left, a second attempt would only load the model."""
 MAX_PRESOLVED = 1_000
@@ -49,7 +54,8 @@ class Outcome(enum.Enum):
 class Run:
     """A CP-SAT result.
 
-    ``values`` is empty without a solution, and ``bound`` is None if unknown. ``work`` is in deterministic seconds.
+    ``values`` has the value of each variable by its index, and is empty without a solution. ``bound`` is None if
+    unknown. ``work`` is in deterministic seconds.
     """
 
     outcome: Outcome
@@ -84,7 +90,7 @@ class Attempt:
 
 
 class _Progress(cp_model.CpSolverSolutionCallback):
-    """Reports each solution, and stops the run at one within the gap."""
+    """Reports each solution, and stops the run at one within the gap. ``reached`` says that this has happened."""
 
     def __init__(self, effort: Effort, bound: int, maximise: bool) -> None:
         super().__init__()
@@ -93,7 +99,7 @@ class _Progress(cp_model.CpSolverSolutionCallback):
         self._tighter = min if maximise else max
         self.reached = False
         self.evaluate: Callable[[Sequence[int]], int] | None = None
-        """Gives the objective of a solution if the solver only knows one of its digits."""
+        """Gives the objective of a solution if the solver only knows one of its digits. Otherwise it is None."""
 
     def on_solution_callback(self) -> None:
         if self.evaluate is None:
@@ -115,7 +121,8 @@ def run(model: cp_model.CpModel, effort: Effort, maximise: bool, watched: int | 
     deadline ends the run. With two workers, one thread with every constraint in its linear program is used instead,
     because it proves packing problems sooner.
 
-    ``watched`` is the current bound of a phase. If it is given, progress is reported and the gap applies.
+    ``watched`` is a bound on the objective that the caller already knows. If it is given, each solution is reported to
+    ``effort.watch``, and the search ends at one within ``effort.gap`` of the bound.
     """
     progress = None if watched is None else _Progress(effort, watched, maximise)
     brief = Attempt(seconds=effort.left(), work=effort.patience, seed=effort.seed, all_linear=effort.all_linear)
@@ -166,18 +173,24 @@ def solve(
     found = _minimise_digits(safe, attempt, watch or Watch(), progress)
     if not found.values:
         return found
+    # Splitting adds variables, which the caller does not know. ``sign`` is -1 if the original model maximises.
     values = found.values[: len(model.proto.variables)]
     bound = None if found.bound is None else safe.sign * found.bound
     return replace(found, objective=safe.objective(values), bound=bound, values=values)
 
 
 def _minimise_digits(safe: SafeModel, attempt: Attempt, watch: Watch, progress: _Progress | None) -> Run:
-    """Minimise each digit of the objective in turn. The bound is on their sum, and ``objective`` is not set."""
+    """Minimise each digit of the objective in turn. The bound is on their sum, and ``objective`` is not set.
+
+    A digit adds ``unit * (terms + constant)`` to the objective. An objective that is not split is a single digit. The
+    next digit is searched only once this one is proved minimal, and fixed at that value.
+    """
     deadline = time.monotonic() + attempt.seconds
     solution: tuple[int, ...] = ()
     settled = 0  # the sum of the digits that are proved minimal
     work = 0.0
     for digit in safe.digits:
+        # A digit without variables needs no search, unless a first solution is still missing.
         if solution and not digit.terms:
             settled += digit.unit * digit.constant
             continue
@@ -198,6 +211,7 @@ def _minimise_digits(safe: SafeModel, attempt: Attempt, watch: Watch, progress: 
         reached = sum_of(digit.terms, found.values)
         if found.outcome is Outcome.FEASIBLE:
             assert found.bound is not None
+            # A lower bound above the value of a solution cannot be right, so it is not reported.
             bound = settled + digit.unit * (found.bound + digit.constant) if found.bound <= reached else None
             return Run(Outcome.FEASIBLE, bound=bound, values=found.values, work=work)
         settled += digit.unit * (reached + digit.constant)
@@ -249,6 +263,7 @@ def interruptibly(
     with watch.stopping(solver.stop_search):
         if threading.current_thread() is not threading.main_thread():
             return solver.solve(model, progress)
+        # Python handles signals only in the main thread, so that thread waits here while another one solves.
         with ThreadPoolExecutor(1) as pool:
             running = pool.submit(solver.solve, model, progress)
             try:

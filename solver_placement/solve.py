@@ -6,6 +6,9 @@ well, so it is OPTIMAL.
 
 `solve` checks the question, lets ``routes.py`` choose how to search, and has the independent validator check the
 placement. Every placement rule is modelled exactly.
+
+A gang's *weight* is the value of admitting it. The objectives are optimised in order, in *phases*. A `Phase` has the
+value that was reached and a *bound* that no placement can beat, and is proven if the two are equal.
 """
 
 # float: seconds only
@@ -80,6 +83,7 @@ def solve(
     refuse(cluster, supported_features(launch=launch), "the solver")
     starts = tuple(starts)
 
+    # Moving running pods can need two extra steps. Each calls ``solve`` again, with a question that does not need it.
     if "moves" in objectives:
         from solver_placement.disruption import harms_differ, may_move, refused_pods, with_moves, without_harm_phases
 
@@ -99,14 +103,18 @@ def solve(
             max_launches=max_launches,
             tie_break_limit=tie_break_limit,
         )
+        # If some pods are worse to move than others, a last objective breaks the ties. Its phases are not reported.
         if HARM not in objectives and harms_differ(cluster):
             least_harmful = solve_again(cluster, time_limit=time_limit, objectives=(*objectives, HARM))
             return without_harm_phases(least_harmful)
+        # The models do not know disruption budgets, pods outside the queues (``foreign``), or pods whose replacement
+        # the API server would refuse. ``with_moves`` restates the cluster without them, and may solve it several times.
         if cluster.disruption_budgets or any(map(may_move, cluster.foreign)) or refused_pods(cluster):
             return with_moves(cluster, lambda changed, seconds: solve_again(changed, time_limit=seconds), time_limit)
 
     began = time.monotonic()
     check_sizes(cluster.applications)
+    # ``offered.cluster`` also has every node that may be launched. Without node types, it is ``cluster`` itself.
     offered = offer(cluster, "moves" in objectives, max_launches)
     request = Request(
         offered=offered,
@@ -129,7 +137,9 @@ def solve(
     )
 
     placement, phases = best_placement(request, effort)
+    # A search that stopped early may have a loose bound on the weight. The capacity of all nodes together caps it.
     phases = tuple(within_pool(offered.cluster, phase) for phase in phases)
+    # ``pending`` says why each gang waits. A gang whose rules between pods can never be met gets that as its reason.
     placement = replace(placement, pending={**placement.pending, **contradictions(offered.cluster)})
 
     weight = admitted_weight(cluster, placement)
@@ -139,6 +149,7 @@ def solve(
     # If running pods may move, the phase counts their nodes too.
     nodes_phase = next((phase for phase in phases if phase.name == "nodes"), None)
     nodes_used = nodes_phase.value if nodes_phase else placement.nodes_used()
+    # Of the offered nodes, keep only those that the placement or the minimum of a node type needs.
     with_new_nodes, launched = offered.launched(placement)
     return Solution(
         placement=placement,
@@ -166,7 +177,10 @@ def _checked_objectives(names: Sequence[str], *, launching: bool) -> tuple[str, 
 
 
 def _weight_bound(cluster: Cluster, with_offered_nodes: Cluster, phases: Sequence[Phase]) -> int:
-    """Return a bound on the admitted weight, also if the objectives did not maximise that as a whole."""
+    """Return a bound on the admitted weight, also if the objectives did not maximise that as a whole.
+
+    ``pooled_weight`` is the bound that follows if the room of all nodes is one pool.
+    """
     bounds = {phase.name: phase.bound for phase in phases if phase.counts_weight}
     if "admission" in bounds:
         return bounds["admission"]

@@ -5,4 +5,4 @@ clusters, and `contended` draws gangs that compete for room.
 """
 
 GPU = "nvidia.com/gpu"
-"""The third resource, which some nodes lack."""
+"""The resource that generated clusters have beside CPU and memory. Some nodes lack it."""

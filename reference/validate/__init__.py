@@ -1,4 +1,4 @@
-"""The placement validator.
+"""The placement validator: `validate` returns a `Violation` for each hard rule that a placement breaks.
 
 It shares only data types with the schedulers and the solver, because a fault in a common helper would hide in both.
 """

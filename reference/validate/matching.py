@@ -2,6 +2,9 @@
 
 ``reference/cluster/node.py`` has the same rules, and the schedulers and the solver use those. They are written a second
 time here on purpose: a validator that shared them would accept any placement that a mistake in them allows.
+
+The rules are those of Kubernetes. ``Constraints`` are a pod's nodeSelector, tolerations and node affinity. A node must
+match one *term* of the affinity. A term is a list of requirements, such as "zone In (a, b)", which must all hold.
 """
 
 from __future__ import annotations
@@ -22,6 +25,7 @@ def why_not(node: Node, constraints: Constraints) -> str | None:
     if reason:
         return reason
     for taint in node.taints:
+        # PreferNoSchedule only makes a node less attractive.
         forbids = taint.effect is not TaintEffect.PREFER_NO_SCHEDULE
         if forbids and not _tolerated(taint.key, taint.value, taint.effect, constraints):
             return f"taint {taint.key}={taint.value}:{taint.effect.value} is not tolerated"
@@ -50,7 +54,7 @@ def _term(labels: Mapping[str, str], requirements: Iterable[Requirement]) -> boo
 
 
 def _holds(label: str | None, operator: Operator, values: tuple[str, ...]) -> bool:
-    """Evaluate one requirement. ``label`` is None if it is missing."""
+    """Evaluate one requirement. ``label`` is the value of the label that it names, or None if that is missing."""
     if operator is Operator.EXISTS:
         return label is not None
     if operator is Operator.DOES_NOT_EXIST:
@@ -59,6 +63,7 @@ def _holds(label: str | None, operator: Operator, values: tuple[str, ...]) -> bo
         return label is not None and label in values
     if operator is Operator.NOT_IN:
         return label is None or label not in values
+    # Gt and Lt remain. They compare the label with exactly one value, and both must be integers.
     if label is None or len(values) != 1:
         return False
     have, want = _number(label), _number(values[0])
@@ -79,6 +84,8 @@ def _number(text: str) -> int | None:
 def _tolerated(key: str, value: str, effect: TaintEffect, constraints: Constraints) -> bool:
     """Return whether one of the pod's tolerations covers the taint."""
     for toleration in constraints.tolerations:
+        # A toleration without an effect covers every effect. ``exists`` is the operator Exists: it covers every value,
+        # and with an empty key also every key.
         covers_effect = toleration.effect in (None, effect)
         covers_key = toleration.exists if toleration.key == "" else toleration.key == key
         covers_value = toleration.exists or toleration.value == value

@@ -5,6 +5,12 @@ rule reads it. For example, 100 idle nodes that differ only in their hostname ar
 gang selects a hostname.
 
 A mistake here gives a wrong bound: if nodes that differ are merged, the solver takes them all to be like the first.
+
+Some resources, such as GPUs, may be allocated by device. One device is ``DEVICE`` (1000) units, and a smaller request
+is a *share*, which must fit on one device. So nodes of one kind must also hold the same shares.
+
+The solver groups gangs and pods into *classes* in the same way. `Detail` says what an objective needs to keep apart,
+for those as well as for nodes.
 """
 
 from __future__ import annotations
@@ -23,11 +29,14 @@ Free = Mapping[str, int | None]
 
 @dataclass(frozen=True, slots=True)
 class Detail:
-    """Distinctions that classes must keep for objectives other than admission and node count.
+    """What must be kept apart for objectives other than the admitted weight and the number of nodes.
 
-    Gangs, task groups and nodes are merged only if their tags are equal. ``grow`` allows pods beyond a gang's minimum,
-    and gangs of weight 0. ``topologies`` gives the levels for scoring preferred topology. Running pods in ``lifted``
-    free their nodes but still count against their queues. The gangs in ``required`` may start although they weigh 0.
+    - Gangs, task groups and nodes are merged only if their *tags* are equal. A tag is any value by which an objective
+      tells them apart. ``node_tags`` is by node name.
+    - ``grow`` allows pods beyond a gang's minimum, and gangs of weight 0.
+    - ``topologies`` gives the levels for scoring preferred topology. With None, preferences are ignored.
+    - The running pods named in ``lifted`` free their nodes, but still count against their queues.
+    - The gangs named in ``required`` may start although they weigh 0.
     """
 
     gang_tag: Callable[[Application], Hashable] = lambda app: None
@@ -39,7 +48,11 @@ class Detail:
     required: frozenset[str] = frozenset()
 
     def levels(self, apps: Sequence[Application]) -> set[tuple[str, ...]]:
-        """Return the labels of every level at which one of ``apps`` chooses a domain."""
+        """Return the label keys of every level, such as the rack, at which one of ``apps`` chooses a domain.
+
+        A domain is a set of nodes with the same values of those labels, such as one rack. ``ladder`` lists the levels
+        that one topology constraint accepts, with () for anywhere.
+        """
         return {keys for app in apps for near in app.all_topology for keys in ladder(near, self.topologies) if keys}
 
 
@@ -50,8 +63,9 @@ PLAIN = Detail()
 class NodeKind:
     """Nodes with the same free amounts, taints and relevant labels.
 
-    ``held`` are the shares of running pods, by resource. ``crowded`` means that the shares of some resource do not fit
-    the devices, so none of it is free.
+    ``names`` are all nodes of the kind, and ``node`` is the first by name, which stands for them. ``held`` are the
+    shares of running pods, by resource. ``crowded`` means that the shares of some resource do not fit the devices, so
+    none of it is free.
     """
 
     node: Node
@@ -95,6 +109,7 @@ def _labels_that_matter(cluster: Cluster, detail: Detail) -> set[str]:
         keys.update(requirement.key for term in constraints.affinity_terms for requirement in term)
     for level in detail.levels(cluster.applications):
         keys.update(level)
+    # A flavor of Kueue is a sort of node with its own quota, and it selects its nodes by labels.
     if cluster.settings.kueue:
         for flavor in cluster.settings.kueue.flavors:
             keys.update(key for key, _ in flavor.node_labels)
@@ -118,6 +133,7 @@ def _in_use(cluster: Cluster, detail: Detail) -> tuple[dict[str, list[Resources]
 
 def _crowded(held: tuple[int, ...], free: int) -> bool:
     """Return whether the shares of running pods cannot be arranged on the devices, though their sum may fit."""
+    # Free and shared units together give the number of devices. ``loads`` is None if there is no arrangement.
     return loads(held, (free + sum(held)) // DEVICE, DEVICE) is None
 
 

@@ -11,6 +11,10 @@ A comparison has four stages, which share one time limit:
 
 For example, a policy spreads two pods of 4 GPUs over two nodes of 8, and a pod of 8 GPUs then waits. The optimum admits
 all three, so the gap is 1/3. The studies name the second pod's node as the cause.
+
+A *policy* is a function from a cluster to a placement. Its `Contender` has the input with that policy's own
+configuration, and `Studies` has the caller's options. The *gap* is the distance from a policy's value to the solver's
+bound, which no placement can beat, as a fraction. The *losses* are the study that splits what stays idle by its cause.
 """
 
 # float: seconds only
@@ -48,7 +52,7 @@ from solver_placement.objectives.names import DEFAULT
 WITNESS_SHARE = 4
 """1/WITNESS_SHARE of the time is reserved for the witness."""
 _OPTIMUM_SHARE = 3
-"""However slow the policies were, the optimum gets this part of the time limit. Without it there is no answer."""
+"""However slow the policies were, the optimum gets 1/_OPTIMUM_SHARE of the time. Without it there is no answer."""
 _GRACE_SECONDS = 5
 """After a slow policy or optimum, the studies still get this long. That is enough for a small input."""
 
@@ -64,6 +68,7 @@ class _Run:
 
     @property
     def valid_part(self) -> Placement:
+        """The placement, or an empty one if the validator objects to it."""
         return Placement((), ()) if self.refusals else self.placement
 
 
@@ -90,14 +95,16 @@ def compare(
     check_sizes(cluster.applications)
     studies = studies or Studies()
     deadline = time.monotonic() + time_limit - studies.spent_seconds
+    # The objective ``amount`` and the losses count one resource: the one that the caller names, or the scarce one.
     objectives = with_resource(objectives, cluster, studies.resource) or DEFAULT
     studies = replace(studies, resource=studies.resource or counted_resource(*objectives))
+    # A policy without a configuration of its own runs on ``cluster`` as it is.
     contenders = {name: (contenders or {}).get(name) or Contender(cluster) for name in policies}
 
     # Stage 1
     runs = {name: _run(contenders[name].cluster, policy) for name, policy in policies.items()}
 
-    # Stage 2
+    # Stage 2. Policies with the same question share one optimum. Without policies, ``cluster`` itself is solved.
     yardsticks = {name: Yardstick(contenders[name].cluster, run.valid_part, objectives) for name, run in runs.items()}
     questions = distinct_questions(yardsticks.values() or [Yardstick(cluster, Placement((), ()), objectives)])
     for_witness = time_limit / WITNESS_SHARE if witness else 0
@@ -106,12 +113,15 @@ def compare(
     optima = Optima(list(yardsticks.values()), method, seed, tie_break_limit=studies.tie_break_limit)
     solutions = [optima.of(question, for_one_optimum, most_gangs=studies.most_gangs) for question in questions]
 
+    # The caller keeps ``spare_seconds`` for itself. The losses may run until ``last_start``, even past the deadline.
     deadline -= studies.spare_seconds
     last_start = max(deadline, time.monotonic() + min(time_limit / _OPTIMUM_SHARE, _GRACE_SECONDS))
     measured = []
     for position, (name, yardstick) in enumerate(yardsticks.items()):
+        # This only looks up the solution that was found above.
         best = optima.of(yardstick, for_one_optimum)
         result = _measure(name, runs[name], yardstick, best)
+        # ``Comparison.solution`` is the optimum of the first policy. One with other quotas or rules carries its own.
         if position > 0 and not is_same_question(cluster, contenders[name].cluster):
             result = replace(result, own_optimum=best)
         subject = Subject(policy=policies[name], contender=contenders[name], yardstick=yardstick, best=best)
@@ -122,6 +132,7 @@ def compare(
         measured, optima, studies, deadline=deadline, last_start=last_start, calls=calls_within(cluster, time_limit)
     )
     solution = solutions[0]
+    # Would moving running pods admit more? That is asked only for the first policy, and only if its optimum is proven.
     moves = None
     if studies.moves and results and results[0].standing.proven and results[0].is_valid:
         seconds = share_of(deadline) - time.monotonic()
@@ -173,6 +184,9 @@ def _measure(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> Poli
         return replace(result, gap=gap(run.objective.weight, best.bound))
 
     standing, cluster = yardstick.standing(best), yardstick.cluster
+    # Objectives are compared in order, one phase each. ``open_phase`` is the first whose value is not the bound. A gap
+    # of 0 there means that the value is beyond the bound. That is a fault of the solver if ``yardstick.start`` is set,
+    # which is the policy's placement as a solution of the solver's question.
     phase = standing.open_phase
     if yardstick.start and phase and not phase.gap:
         what = "weight" if phase.name == "admission" else phase.name
@@ -208,15 +222,18 @@ def _study_all(
     overrun = 0.0  # of the previous policy: building a question to the solver cannot be interrupted
     for position, (result, subject) in enumerate(measured):
         if result.is_valid:
+            # The optimum may run other pods than the policy, so first make their numbers of nodes comparable.
             result = with_same_pods_optimum(result, subject, studies, share_of(deadline))
             now = time.monotonic()
             policies_left = len(measured) - position
             allowance = Allowance(now + max((last_start - now) / policies_left - overrun, 0), calls)
+            # On many nodes even the preparation of a study is slow, so only the first policy may begin one late.
             is_too_late = position > 0 and now > last_start and len(subject.contender.cluster.nodes) > MANY_NODES
             if is_too_late:
                 result = replace(result, is_cut_short=studies.losses)
             else:
                 result = with_losses(result, subject, studies, allowance)
+            # The ties are the other placements that the policy's random choices can give.
             result = with_ties(result, subject, optima, studies, now + (deadline - now) / policies_left)
             overrun = max(time.monotonic() - allowance.deadline, 0)
         results.append(result)

@@ -4,9 +4,21 @@ This is ruin and recreate. For example, a step picks a rack, removes the two gan
 that a heavier waiting gang and one of the two fit. That is better, so it is kept. A worse result is kept now and then
 too, by simulated annealing, as in Christiaens and Vanden Berghe's "Slack Induction by String Removals" (2020).
 
-``tables`` has the problem, ``state`` the current placement, and ``scratch`` the lists of one step. A way is one choice
-of how a gang runs; ``classes/problem.py`` explains it. No function allocates memory or uses ``:=``, which Numba
-miscompiles. Work is counted in nodes and ways examined, so a seed takes the same steps on any machine.
+``tables`` has the problem, ``state`` the current placement, and ``scratch`` the lists of one step and the best
+placement so far. Everything is a number that indexes their arrays, and ``NONE`` (-1) stands for nothing.
+
+- A *domain* is a set of nodes such as one rack, and its *level* is the sort of domain, such as "rack".
+- A *family* is a set of identical gangs, and a *way* is one choice of how such a gang runs. A way's ``level`` is the
+  widest at which its pods must share a domain, or NONE.
+- A *piece* of a way is ``count`` identical pods. A variable ``pod`` is the class of such pods, and not a single one.
+- The *rows* of a way are pairs of a limit, such as a quota, and how much the way uses of it.
+- ``nodes`` is ``scratch.nodes``, the nodes of the current step. The length of each list is in ``scratch.counters``.
+- ``state.head`` has the first pod of each node, or NONE for an empty node. Its length is the number of nodes, as that
+  of ``tables.scale`` is the number of resources.
+- ``state.totals``, ``scratch.best`` and ``goal`` are pairs of the admitted weight and the number of nodes in use.
+
+No function allocates memory or uses ``:=``, which Numba miscompiles. Work is counted in nodes and ways examined, so a
+seed takes the same steps on any machine.
 """
 
 # float: scores and probabilities; what fits is decided on integers
@@ -57,7 +69,7 @@ _NODES_TEMPERATURE = 1 / 8
 
 @compiled_part
 def _is_open(tables: Tables, state: State, node: int) -> bool:
-    """Return whether some pod may fit on the node."""
+    """Return whether the node is *open*: of each resource, it has at least the smallest request of any pod free."""
     for resource in range(len(tables.scale)):  # noqa: SIM110 - Numba has no generator expressions
         if state.free[node, resource] < tables.least[resource]:
             return False
@@ -77,11 +89,12 @@ def _open_node(tables: Tables, state: State, scratch: Scratch, pod: int) -> int:
 
 @compiled_part
 def _list_region(tables: Tables, state: State, scratch: Scratch, way: int) -> None:
-    """Add a domain that suits a way to ``nodes``, or some nodes if it has no scope."""
+    """Add to ``nodes`` the domain of a random node that suits a way, or random nodes if no domain applies."""
     level, pod = tables.ways[way]["level"], tables.pieces[tables.ways[way]["pieces"]]["pod"]
     node = _open_node(tables, state, scratch, pod)
     list_node(scratch, node)
     if level == NONE or tables.domain[level, node] == NONE:
+        # The factor on the number of pods is at least 1. It is usually small, and now and then very large.
         size = min(REGION + tables.ways[way]["pods"] / math.sqrt(1 - draw(scratch)), 4 * len(state.head))
         for _ in range(int(size)):
             list_node(scratch, _open_node(tables, state, scratch, pod))
@@ -94,7 +107,10 @@ def _list_region(tables: Tables, state: State, scratch: Scratch, way: int) -> No
 
 @compiled_part
 def _pool(tables: Tables, state: State, scratch: Scratch, drops_full: bool) -> None:
-    """Sum the free resources of the open ``nodes``, and forget what is known about their room."""
+    """Sum the free resources of the open ``nodes`` in ``scratch.pooled``, and forget what is known about their room.
+
+    With ``drops_full``, the nodes that are not open leave the list. A new ``STAMP`` makes ``scratch.rooms`` stale.
+    """
     for resource in range(len(tables.scale)):
         scratch.pooled[resource] = 0
     kept = 0
@@ -112,7 +128,10 @@ def _pool(tables: Tables, state: State, scratch: Scratch, drops_full: bool) -> N
 
 @compiled_part
 def _may_fit(tables: Tables, state: State, scratch: Scratch, way: int) -> bool:
-    """Return whether a gang waits, is within the limits, and may fit on ``nodes`` as of the last ``_pool``."""
+    """Return whether a gang waits, is within the limits, and may fit on ``nodes`` as of the last ``_pool``.
+
+    The nodes together need room for its total request, and for each piece on its own. The insertion may still fail.
+    """
     own = tables.ways[way]
     if not state.waiting[own["family"]]:
         return False
@@ -121,6 +140,7 @@ def _may_fit(tables: Tables, state: State, scratch: Scratch, way: int) -> bool:
             return False
     for piece_number in range(own["pieces"], own["pieces_end"]):
         pod = tables.pieces[piece_number]["pod"]
+        # ``rooms`` is a cache by pod class: the stamp at which it was filled, and how many such pods fit on ``nodes``.
         if scratch.rooms[pod, 0] != scratch.counters[STAMP]:
             scratch.rooms[pod, 0], scratch.rooms[pod, 1] = scratch.counters[STAMP], 0
             for i in range(scratch.counters[NODES]):
@@ -136,7 +156,8 @@ def _may_fit(tables: Tables, state: State, scratch: Scratch, way: int) -> bool:
 
 @compiled_part
 def _ruin(tables: Tables, state: State, scratch: Scratch, wanted: int) -> None:
-    """Remove a few gangs from ``nodes``. With a way that is ``wanted``, go on until it may fit."""
+    """Remove gangs from one to three of ``nodes``. Unless the way ``wanted`` is NONE, go on until it may fit."""
+    # Removing a gang adds its other nodes to the list. Only those that are listed at the start are drawn.
     region = scratch.counters[NODES]
     left = 1 + draw_below(scratch, 2) + (draw(scratch) < _THIRD_NODE)
     for attempt in range(8 * region):
@@ -156,7 +177,11 @@ def _ruin(tables: Tables, state: State, scratch: Scratch, wanted: int) -> None:
 
 @compiled_part
 def _nominate(tables: Tables, state: State, scratch: Scratch, way: int, thrift: float) -> None:
-    """Make a way a candidate. A ``thrift`` of 0 puts heavy gangs first, and 1 the most weight for the price."""
+    """Make a way a candidate for insertion, if it may fit. Candidates with a higher key are tried first.
+
+    ``merit`` has the logarithms of the way's weight and of the price of its pods. So a ``thrift`` of 0 puts heavy gangs
+    first, and 1 the most weight for the price. A little noise varies the order.
+    """
     if _may_fit(tables, state, scratch, way):
         i = scratch.counters[CANDIDATES]
         scratch.candidates[i], scratch.keys[i] = (
@@ -172,6 +197,7 @@ def _recreate(tables: Tables, state: State, scratch: Scratch, fewest_nodes: bool
     _pool(tables, state, scratch, True)
     scratch.counters[CANDIDATES] = 0
     thrift = draw(scratch)
+    # Consider at most MAX_WAYS ways, from a random one on. If that is not all, add those of the removed gangs.
     first = draw_below(scratch, len(tables.ways))
     for i in range(first, first + min(len(tables.ways), MAX_WAYS)):
         _nominate(tables, state, scratch, i if i < len(tables.ways) else i - len(tables.ways), thrift)
@@ -179,6 +205,7 @@ def _recreate(tables: Tables, state: State, scratch: Scratch, fewest_nodes: bool
         _nominate(tables, state, scratch, scratch.removed[i, 1], thrift)
     scratch.counters[WORK] += min(len(tables.ways), MAX_WAYS)
     count = scratch.counters[CANDIDATES]
+    # Try the best candidate, and drop it if it fails. After a success, keep only the candidates that may still fit.
     while count:
         best = 0
         for i in range(count):
@@ -233,6 +260,7 @@ def _anneal(tables: Tables, state: State, scratch: Scratch, work: int, temperatu
         weight, nodes = state.totals[0], state.totals[1]
         fewest_nodes = weight >= goal[0]
         _step(tables, state, scratch, fewest_nodes)
+        # The annealing rule: ``slack`` is random with a mean of 1, and scales how much worse a kept step may be.
         slack = -math.log(1 - draw(scratch))
         if fewest_nodes:
             is_kept = state.totals[0] > weight or (
@@ -250,4 +278,5 @@ def _anneal(tables: Tables, state: State, scratch: Scratch, work: int, temperatu
                 scratch.best_way[gang] = state.way[gang]
             for number in range(len(state.pods)):
                 scratch.best_node[number] = state.pods[number]["node"]
+            # Copying the placement counts as work too.
             scratch.counters[WORK] += len(state.pods) // 8

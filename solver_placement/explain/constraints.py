@@ -6,6 +6,13 @@ of another queue, and the GPUs of the nodes. If it fits once the maximum is lift
 
 The search relies on two facts. With all constraints lifted, the gang fits if there is a node. And lifting more never
 makes it fit less.
+
+``app`` is always the gang to explain. It consists of *task groups* of identical pods, and a *composite* is a group of
+such groups. A task group's ``constraints`` are its rules about nodes, and its ``neighbours`` are its labels and its
+rules about other pods. ``app.counts_as`` is the name that the gang's running pods carry. ``asked`` is the gang's least
+total request, by resource.
+
+`constraints` joins the results of one generator for each sort of rule. Much of their code words the texts for the user.
 """
 
 from __future__ import annotations
@@ -96,9 +103,10 @@ def owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
 
 
 def _owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
-    """Group running pods by gang if there are few, otherwise by the lowest queue that they share with ``app``.
+    """Group running pods by gang if there are few gangs, otherwise by the lowest queue that they share with ``app``.
 
-    Pods that count against the same maxima stay together, which keeps the number of subsets small.
+    Each group becomes one constraint. Pods that count against the same maxima stay together, which keeps the number of
+    sets of constraints to try small.
     """
     if len({(pod.queue, pod.application) for pod in cluster.running}) <= FEW_OWNERS:
         return lambda pod: (pod.queue, pod.application)
@@ -133,6 +141,7 @@ def constraints(cluster: Cluster, app: Application) -> list[Constraint]:
 
 
 def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterator[Constraint]:
+    """Yield the limits of the gang's queue and its ancestors, and then what other queues have reserved."""
     path = cluster.queues.path(app.queue)
     for queue in reversed(path):
         used = cluster.queue_usage(queue.name)
@@ -150,6 +159,7 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
                     relax=relax,
                     lift=edits.without_maximum(queue.name, name),
                 )
+        # A gang that already runs in the queue needs no further slot.
         if queue.max_applications is not None and app.counts_as not in cluster.running_applications(queue.name):
             left = queue.max_applications - len(cluster.running_applications(queue.name))
             yield Constraint(
@@ -160,6 +170,7 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
                 relax=f"raise maxapplications of queue {queue.name}",
                 lift=edits.without_max_applications(queue.name),
             )
+    # Another queue's reserved amount matters only if it counts against a maximum that the gang is under too.
     on_path = {queue.name for queue in path}
     limited = [queue for queue in path if queue.maximum]
     for queue in cluster.queues:
@@ -181,7 +192,11 @@ def _inside(queue: Queue, other: Queue) -> bool:
 
 
 def topologies(app: Application) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
-    """Yield the owner, keys and task groups of each required topology in the gang."""
+    """Yield for each required topology the part that requires it, its label keys, and the task groups that it binds.
+
+    The part is a task group, a composite, or "" for the whole gang. The pods must all be in one *domain*: on nodes with
+    the same values of those labels, such as one rack.
+    """
 
     def required(
         where: str, near: tuple[TopologyConstraint, ...], groups: tuple[str, ...]
@@ -214,6 +229,8 @@ def _topology(app: Application) -> Iterator[Constraint]:
 
 
 def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
+    """Yield the gang's own rules about other pods, and then the anti-affinity of bound pods that selects the gang."""
+
     def one(kind: Kind, where: str, whose: str, what: str, lift: edits.Edit) -> Constraint:
         text = f"{kind.value} of {whose}: {what}"
         return Constraint(kind=kind, where=where, what=what, text=text, relax=f"drop the {text}", lift=lift)
@@ -233,11 +250,12 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
             (Kind.HOST_PORT, ports, edits.without_host_ports(app.name, name)),
             (Kind.SPREAD, spread, edits.without_spread(app.name, name)),
         ):
-            if what:
+            if what:  # an empty text means that the task group has no such rule
                 lifts.setdefault((kind, what), []).append((name, lift))
     for (kind, what), of_groups in lifts.items():
         whose = f"{app.name}/{','.join(dict(of_groups))}"
         yield one(kind, whose, whose, what, edits.all_of([lift for _, lift in of_groups]))
+    # ``foreign`` are the bound pods outside the queues, such as those of other schedulers.
     bound = (*cluster.running, *cluster.foreign)
     for term in dict.fromkeys(term for pod in bound for term in pod.neighbours.anti_affinity):
         if any(selects_labels(term.selector, group.neighbours.labels) for group in app.task_groups):
@@ -247,8 +265,10 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
 
 
 def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
+    """Yield each label of a nodeSelector, and each required node affinity, that excludes some node."""
     for group in app.task_groups:
         whose = f"{app.name}/{group.name}"
+        # Lifting either also drops the topology spread, because more nodes could make that harder to satisfy.
         too = ", and with it the topology spread" if group.neighbours.spread else ""
         for key, value in dict.fromkeys(group.constraints.node_selector):
             matching = sum(node.labels.get(key) == value for node in cluster.nodes)
@@ -262,11 +282,14 @@ def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
                     lift=edits.without_selector(app.name, group.name, key, value),
                 )
         if group.constraints.affinity_terms:
+            # Test the affinity alone: without the other rules of the pod, and on nodes without taints and cordons.
             lifted = edits.only_affinity(group)
             excluded = [node for node in edits.bare(cluster).nodes if not node.admits(lifted)]
             if excluded:
                 matching = len(cluster.nodes) - len(excluded)
                 rules = " and ".join(sorted({node.unmet_affinity(lifted) for node in excluded}))
+                # The affinity may stand for something that the user wrote otherwise, such as a device selector.
+                # ``OWN_AFFINITY`` is the name for a plain node affinity.
                 verb = "drop" if rules == OWN_AFFINITY else "change"
                 yield Constraint(
                     kind=Kind.NODE_AFFINITY,
@@ -318,14 +341,21 @@ def _cordon(cluster: Cluster) -> Iterator[Constraint]:
 
 
 def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
+    """Yield one constraint for each `Owner` of running pods. It is lifted by removing those pods.
+
+    The advice depends on the owner. It is to scale down if none of its pods ever finishes, to delete a gang that holds
+    nodes with fewer pods than its own minimum, and otherwise to preempt or wait.
+    """
     owner = owners(cluster, app)
     gangs = cluster.gangs()
+    # The owners with a pod that may finish. The others are services.
     ending = {owner(pod) for pod in cluster.running if not is_long_running(pod)}
     for key, count in sorted(Counter(map(owner, cluster.running)).items()):
         if key == COMPANY:
             continue
         queue, application = key
         gang = gangs.get(application)
+        # If the owner is an ancestor of the gang's queue, it stands for the pods in its other branches.
         inner = app.queue.startswith(f"{queue}.") and not application
         whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "other queues"
         whose = f"{'gang' if key in ending else 'service'} {application}" if application else whose
@@ -346,8 +376,10 @@ def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
 
 
 def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterator[Constraint]:
+    """Yield one constraint for each resource that the gang requests: the nodes may have too little of it."""
     free = cluster.free_by_node()
     for name, in_all in asked.items():
+        # A node that does not list the resource ``pods`` takes any number of pods.
         if name == PODS and not any(PODS in node.capacity for node in cluster.nodes):
             continue
         rules = {group.constraints for group in app.task_groups if group.pod_resource.amount(name)}
@@ -362,6 +394,7 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
         barred = sum(room.values()) - sum(usable)
         if barred:
             text += f"; {show(name, barred)} more on nodes that it may not use"
+        # A share is a request for a part of one device, such as half a GPU.
         if name in device_resources(cluster.nodes) and has_shares(cluster):
             text += "; a share must fit on one device"
         relax = f"add nodes with {resource_name(name, cluster.system)}, or use larger ones"

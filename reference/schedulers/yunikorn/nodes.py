@@ -5,6 +5,10 @@ A pod goes to the first node, in the order of node_order.py, that has room and t
 In a busy cluster most searches fail, and they fail again in every cycle. So we log the nodes that free resources, and
 remember how long that log was when a pod fitted nowhere. If a pod failed on 1,000 nodes and only node 7 has lost a pod
 since, the next search for an equal pod looks at node 7 alone.
+
+A pod is given in three parts. ``resources`` is its request, and ``constraints`` are its selectors and tolerations: a
+node that matches them and is not cordoned *admits* the pod. ``neighbours`` are its labels and its rules about other
+pods, such as affinity and spread, and ``ALONE`` has none. Only the first two parts make up the key ``Pod``.
 """
 
 from __future__ import annotations
@@ -23,7 +27,13 @@ from reference.schedulers.yunikorn.options import NodeOrder
 
 
 class Nodes(NodeTable):
-    """A table of nodes that can be changed and searched. Inside, ``i`` is a node's number in the table."""
+    """A table of nodes that can be changed and searched. Inside, ``i`` is a node's number in the table.
+
+    From ``NodeTable`` it inherits ``index`` (the numbers by name), ``states`` and ``free_amounts`` (the room of each
+    node, by number), ``cordoned`` (names), and ``around``, which knows what pods are where for the rules between pods.
+    ``to_reserve`` chooses the node that a pod reserves if it fits nowhere, and ``reasons`` says why it fits nowhere.
+    Both keep caches, so the methods here tell them of changes.
+    """
 
     def __init__(
         self,
@@ -78,11 +88,13 @@ class Nodes(NodeTable):
         if first is None:
             self._no_room[resources, constraints] = len(self._freed)
             return
+        # ``rules`` is None if no pod on any node matters to this one.
         rules = self.around.filter(neighbours, constraints)
         for node in itertools.chain((first,), with_room):
             if rules is None or rules.why_not(self.around.nodes[node]) is None:
                 yield node
-        self._awaited.update(company(neighbours))  # the caller has taken none of them
+        # The caller has taken none of the nodes. Note which pods could, by their arrival, make another node suitable.
+        self._awaited.update(company(neighbours))
 
     def have_room(self, resources: Resources, constraints: Constraints) -> bool:
         """Return whether the pod fits on an unreserved node, apart from the rules between pods."""
@@ -94,7 +106,10 @@ class Nodes(NodeTable):
         return True
 
     def are_full(self, resources: Resources, constraints: Constraints) -> bool:
-        """Return True if the pod fitted nowhere, and fits on no unreserved node that has freed resources since."""
+        """Return True if the pod fitted nowhere, and fits on no unreserved node that has freed resources since.
+
+        False does not promise room. It means that a search is needed.
+        """
         pod = (resources, constraints)
         failed_at = self._no_room.get(pod)
         if failed_at is None:
@@ -120,6 +135,7 @@ class Nodes(NodeTable):
             free = free_amounts[i]
             if (scarce in free and free[scarce] < needed) or i in self._reserved:
                 continue
+            # ``short_of`` names a resource that the node lacks, or is None if the pod fits.
             if lacking := self.states[i].short_of(request):
                 scarce, needed = lacking, request[lacking]
             else:
@@ -130,7 +146,10 @@ class Nodes(NodeTable):
     def take(
         self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE, pod: Hashable = None
     ) -> bool:
-        """Add a pod to ``node``. Return True if that may satisfy the affinity or spread of a pod that failed."""
+        """Add a pod to ``node``. Return True if that may satisfy the affinity or spread of a pod that failed.
+
+        ``pod`` identifies it, so that ``give`` frees the same device, such as a shared GPU, that it took.
+        """
         i = self.index[node]
         self.states[i].change(resources, 1, pod)
         self._note_change(i)
@@ -180,6 +199,7 @@ class Nodes(NodeTable):
         return len(self.to_reserve.changes)
 
     def _note_change(self, i: int) -> None:
+        """Tell the caches of ``reasons`` and ``to_reserve`` that the pods or the reservation of a node changed."""
         self.reasons.surveys.clear()
         self.to_reserve.note_change(i)
 

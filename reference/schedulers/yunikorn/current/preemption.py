@@ -10,8 +10,15 @@ An ask tries once it has waited for its queue's preemption delay, and then every
 For example, root.a and root.b are each guaranteed 4 of 8 GPUs, and root.b uses all 8 with pods of one GPU. An ask for
 one GPU in root.a evicts one of them. The fifth such ask fails in step 1.
 
-Gangs get no special treatment: each placeholder preempts for itself, at most once, and any member of a running gang can
-be a victim. Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go and predicates.go.
+A *candidate* is a pod that the ask may evict, and a *victim* is a candidate that was chosen. Both are a ``Request``, as
+the ask is. The *partition* is the scheduler's whole state, and ``leaf`` is the queue of the ask. ``Guarantees`` tries
+out evictions without changing a queue: ``move(queue, resources, -1)`` supposes that the queue loses those resources,
+and 1 that it gains them. An ``Obstacle`` is the reason why an attempt has failed.
+
+Gangs get no special treatment: each placeholder (a pod that holds room for a member) preempts for itself, at most once,
+and any member of a running gang can be a victim.
+
+*Upstream* is the source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go and predicates.go.
 """
 
 from __future__ import annotations
@@ -53,8 +60,10 @@ def can_preempt(partition: PartitionState, leaf: QueueState) -> bool:
 
 def next_attempt(leaf: QueueState, ask: Request, earliest: int) -> int | None:
     """Return the first time from ``earliest`` on at which ``ask`` tries to preempt, or None if it never does."""
+    # An ask evicts pods only once. One that must run on a certain node does not use queue preemption.
     if not ask.can_preempt or ask.triggered_preemption or ask.required_node:
         return None
+    # ``preemption_checked`` is the time of the last attempt, or None before the first.
     if ask.preemption_checked is None:
         return max(earliest, ask.created + leaf.config.preemption_delay_ms)
     # The virtual clock skips the attempts that would fail like the last one, but they keep their period.
@@ -70,6 +79,7 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
     if next_attempt(leaf, ask, partition.now) != partition.now:
         return None
     ask.preemption_checked = partition.now
+    # A caller may limit how many asks evict pods in a run. The limit is None otherwise.
     if partition.preemptions == partition.max_preemptions:
         return None
     unused = leaf.unused_guarantee()
@@ -78,6 +88,7 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
             ask.obstacle = Obstacle.GUARANTEE_USED  # no victim changes a leaf's own guarantee
             return None
     own_node = partition.applications[ask.application].reservations.get(ask.key)
+    # Asks of one ``shape`` fit the same nodes. ``epoch`` grows with every change that may help an ask that has failed.
     attempt = (leaf, ask.shape, ask.priority, own_node)
     state = (partition.epoch, partition.nodes.changes)
     failed_in, obstacle = partition.shortcuts.failed_preemptions.get(attempt, (None, None))
@@ -103,6 +114,7 @@ class _Plan:
 
 
 def _search_for(partition: PartitionState, leaf: QueueState, ask: Request) -> _VictimSearch:
+    """Return the search that equal asks share. The partition drops these searches when a pod changes."""
     searches = cast(dict[object, _VictimSearch], partition.shortcuts.victim_searches)
     key = (leaf, ask.priority, ask.resources)
     if key not in searches:
@@ -111,7 +123,10 @@ def _search_for(partition: PartitionState, leaf: QueueState, ask: Request) -> _V
 
 
 class _VictimSearch:
-    """The attempts of equal asks. Its results hold until a pod changes, whatever nodes are reserved."""
+    """Steps 1 to 4 for all asks with the same leaf, priority and resources.
+
+    What it caches holds until a pod changes, whatever nodes are reserved.
+    """
 
     def __init__(self, partition: PartitionState, leaf: QueueState, ask: Request) -> None:
         self._partition, self._leaf, self._wanted = partition, leaf, ask.resources
@@ -125,6 +140,7 @@ class _VictimSearch:
         """Return the node and the victims, or why there are none."""
         if not self._is_within_guarantee:
             return Obstacle.GUARANTEE_USED
+        # An attempt cancels the reservations of asks that have a lower priority and have waited beyond the timeout.
         if self._partition.now > RESERVATION_TIMEOUT_MS:
             for node in list(self._partition.node_reservations):
                 cancel_if_stale(self._partition, node, ask)
@@ -146,6 +162,7 @@ class _VictimSearch:
         victims: list[Request] = []
         freed = NOTHING
         for victim in best.victims + additional:
+            # If the plan has victims of its own, pods on other nodes are not evicted.
             if best.victims and victim.node != best.node:
                 continue
             victims.append(victim)
@@ -159,7 +176,11 @@ class _VictimSearch:
 
     @cached_property
     def _is_within_guarantee(self) -> bool:
-        """A guarantee inherited from a parent may be freed by victims below that parent."""
+        """Step 1: whether the guarantee of the leaf covers the ask, at once or after evictions.
+
+        Evictions help only a leaf that has no guarantee of its own. It uses that of an ancestor, and victims below the
+        same ancestor free a part of it. ``unmoved`` has the guarantees before any eviction.
+        """
         if self._candidates.unmoved.covers(self._wanted):
             return True
         guarantees = Guarantees(self._leaf)
@@ -172,12 +193,17 @@ class _VictimSearch:
         return False
 
     def _best_node(self, ask: Request, nodes_tried: bool) -> _Plan | None:
-        """Return the plan with the least penalty, then with the fewest victims, then of the first node by name."""
+        """Step 3: return the plan with the least penalty, then with the fewest victims, then of the first node by name.
+
+        Nodes that are reserved for other asks are skipped. ``passes`` checks the rules of a node other than its room.
+        The result is None if no node has a plan.
+        """
         partition, reserved = self._partition, self._partition.node_reservations
         own_node = partition.applications[ask.application].reservations.get(ask.key)
         usable = partition.nodes.admitting(ask.resources, ask.constraints)
         best, best_cost = None, _WORST_COST
         if not nodes_tried:  # it lacks only quota, so a node with room needs no victim of its own
+            # Such a node wins at once if it has a candidate. Without one, it is only the last resort.
             for node in usable:
                 if (node in reserved and node != own_node) or partition.nodes.lacking(node, ask.resources):
                     continue
@@ -203,7 +229,10 @@ class _VictimSearch:
         return best
 
     def _plan_on(self, node: str, candidates: list[Request]) -> _Plan | None:
-        """Take those of the node's candidates that hold something that the ask lacks there, until it fits."""
+        """Step 2: take those of the node's candidates that hold something that the ask lacks there, until it fits.
+
+        Return None if the ask lacks nothing there, or if the candidates that may be taken do not free enough.
+        """
         lacking = self._partition.nodes.lacking(node, self._wanted)
         if not lacking:
             return None
@@ -226,12 +255,15 @@ class _VictimSearch:
         return None
 
     def _affordable(self, candidates: Iterable[Request], guarantees: Guarantees) -> Iterator[Request]:
-        """Yield the candidates of queues above their guarantee, until one is too large for the asking queue's."""
+        """Yield the candidates of queues above their guarantee. Stop at one that the asking queue's does not cover.
+
+        The caller changes ``guarantees`` as it takes victims, so each candidate is judged after those before it.
+        """
         for victim in candidates:
             queue = self._queue_of(victim)
             now = guarantees if guarantees.has_moves else self._candidates.unmoved  # equal, but with a filled cache
             if now.is_exceeded(queue, self._wanted):
-                if self._leaf.config.guaranteed:  # then no other queue counts for it
+                if self._leaf.config.guaranteed:  # evictions elsewhere do not change a leaf's own guarantee
                     covered = now.covers(victim.resources)
                 else:
                     guarantees.move(queue, victim.resources, -1)
@@ -247,7 +279,11 @@ class _VictimSearch:
         guarantees.move(self._leaf, victim.resources, 1)
 
     def _additional_victims(self, chosen: list[Request]) -> list[Request] | None:
-        """Return victims on any node that free quota, or None if the asking queue ends above its guarantee."""
+        """Return victims on any node that free quota, or None if the asking queue ends above its guarantee.
+
+        ``chosen`` are the victims of the node's plan. A further victim must hold a resource that is guaranteed to the
+        asking queue.
+        """
         guarantees, wanted = Guarantees(self._leaf), self._wanted
         freed = NOTHING
         for victim in chosen:
@@ -255,6 +291,7 @@ class _VictimSearch:
             freed += victim.resources
         # If the queue starts within its guarantee it also ends so, and only victims that ``_completed`` takes matter.
         starts_within = not guarantees.is_exceeded(self._leaf, wanted)
+        # ``_completed`` takes only pods on the node of ``chosen``. None means that it takes pods on any node.
         on_same_node = {*self._candidates.on(chosen[0].node)} if chosen else None
         if starts_within and (not _falls_short(freed, wanted) or on_same_node == {*chosen}):
             return []

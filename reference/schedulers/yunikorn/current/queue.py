@@ -6,7 +6,11 @@ that path. If root.a allows 8 GPUs and has 6 in use, root.a.x has a headroom of 
 
 A *guarantee* is no limit. It decides who goes first (queue_order.py) and who may preempt (preemption.py).
 
-Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/queue.go.
+A queue also counts its applications, to enforce ``max_applications``. An application takes a slot before it runs: as
+soon as it holds a pod or has reserved a node, while YuniKorn still calls its state Accepted.
+
+*Upstream* is the source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/queue.go. Names such as GetMaxQueueSet
+are those of its Go functions.
 """
 
 from __future__ import annotations
@@ -38,10 +42,13 @@ class QueueConfig:
     guaranteed: Resources = NOTHING
     sort_policy: SortPolicy = SortPolicy.FIFO
     priority_sort: bool = True
+    """Whether priority comes before ``sort_policy`` in the order of what is inside the queue."""
     max_applications: int = 0
     limits: tuple[Limit, ...] = ()
+    """The maxima for single users and groups. They are not the ``PathLimits`` of ``QueueState.limits``."""
     priority_offset: int = 0
     priority_fence: bool = False
+    """Whether the parent sees only ``priority_offset``. Otherwise it sees that plus the priority inside."""
     preemption_policy: PreemptionPolicy = PreemptionPolicy.DEFAULT
     preemption_delay_ms: int = DEFAULT_PROPERTIES.preemption_delay_ms
 
@@ -52,7 +59,7 @@ class PathLimits(NamedTuple):
     has_guarantee: bool
     has_max_applications: bool
     max_set: Resources | None
-    """The least maximum, without that of the root."""
+    """The least maximum, or None if there is none. That of the root is left out: it is the capacity of the nodes."""
 
 
 _NO_LIMITS: Final = PathLimits(has_guarantee=False, has_max_applications=False, max_set=None)
@@ -68,18 +75,22 @@ class QueueState:
 
     allocated: Resources = NOTHING
     pending: Resources = NOTHING
+    """What the waiting asks request."""
     preempting: Resources = NOTHING
     """The part of ``allocated`` whose pods are being evicted."""
     running: int = 0
+    """The number of running applications."""
     allocating_accepted: set[str] = field(default_factory=set)
     """The applications that hold something but do not run yet. ``max_applications`` limits these plus ``running``."""
     order: QueueOrder = field(init=False, repr=False)
+    """The order in which its children are tried. It caches, so it must be told of each change."""
 
     # Only in a leaf
     applications: dict[str, Application] = field(default_factory=dict)
     reserved: dict[str, int] = field(default_factory=dict)
     """By application, the number of its asks that have reserved a node."""
     backlog: Backlog = field(default_factory=Backlog, repr=False)
+    """The applications that a scheduling cycle has to look at."""
     hosts: dict[int, set[str]] = field(default_factory=dict, repr=False)
     """By priority, the nodes that have had a pod of this leaf. Preemption looks for victims only there."""
 
@@ -139,7 +150,7 @@ class QueueState:
 
     @property
     def limits(self) -> PathLimits:
-        """The limits on its path."""
+        """What the configurations of this queue and its ancestors say together."""
         if self._limits is None:
             config, above = self.config, self.parent.limits if self.parent else _NO_LIMITS
             least_maximum = above.max_set
@@ -153,7 +164,7 @@ class QueueState:
         return self._limits
 
     def supports_task_groups(self) -> bool:
-        """Return whether gangs may run here. They need a fifo leaf, and stateaware is an alias of fifo."""
+        """Return whether gangs may run here. They need a leaf with the sort policy fifo, or its alias stateaware."""
         return self.is_leaf and self.config.sort_policy is not SortPolicy.FAIR
 
     def increase(self, resources: Resources) -> None:
@@ -221,12 +232,12 @@ class QueueState:
     # --- configuration ---
 
     def reconfigure(self) -> None:
-        """Drop all that follows from the configuration of any queue."""
+        """Drop the caches after a change of configuration. They also depend on that of other queues."""
         self._limits = self._unused_guarantee = self._below_maximum = None
         self.order.configuration_changed()
 
     def shifted(self, priority: int) -> int:
-        """Return a priority inside this queue as its parent sees it. A fence hides it."""
+        """Return a priority inside this queue as its parent sees it: plus the offset, or only that with a fence."""
         return self.config.priority_offset + (0 if self.config.priority_fence else priority)
 
 
