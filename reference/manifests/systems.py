@@ -6,6 +6,15 @@ Deployment, Volcano's package reads the gangs and queues, and the pods of the De
 
 What does not depend on the scheduler comes before and after that: the pods that controllers will create, and then the
 node pools, the budgets and the caveats that need all gangs.
+
+The words used here:
+
+- A ``QueueSystem`` recognises and reads the objects of one scheduler. It *claims* the pods that ask for it, and may
+  *adopt* pods that ask for none. ``Claims`` is unrelated: it applies the pods' claims for volumes and devices.
+- ``collection`` is the parsed input, and ``builder`` gathers the ``Cluster`` that is made from it.
+- A *live* or *stored* object comes from an API server, unlike a manifest that was never applied.
+- A *hold* is the reason why a waiting pod cannot be scheduled yet.
+- A *finding* reports a fault of the cluster, and a *caveat* says why the answer may be wrong. Both go to ``notices``.
 """
 
 from __future__ import annotations
@@ -61,7 +70,7 @@ QUEUE_SYSTEMS: Final = (KUEUE, YUNIKORN, VOLCANO, KAI, KUBERNETES)
 """In the order in which they claim pods. Kueue admits a workload before any scheduler sees it."""
 
 _MAX_SKIPPED: Final = 30
-"""Each unreadable live object costs another pass over the input, so one more is an error."""
+"""The most live objects that are skipped as unreadable. Each costs another pass over the input, hence the limit."""
 _ONE_NAMESPACE: Final = Caveat(
     "missing pods",
     "the input has real nodes but no system pods, so the nodes may have less room than it shows; "
@@ -76,7 +85,8 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
     """Read the snapshot for ``system``, or by default for the scheduler with waiting gangs. Raises ManifestError.
 
     If an object of a live cluster causes an error, it becomes a finding and the cluster is read again without it.
-    So does a manifest with a variable that was found in a directory.
+    So does a manifest with a variable such as ``${REPLICAS}``, unless the user has named its file and not only its
+    directory. Any other error is raised.
     """
     skipped = 0
     while skipped < _MAX_SKIPPED:
@@ -86,7 +96,8 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
         except ManifestError as error:
             culprit = collection.index.object_at(error)
             is_template = isinstance(error, VariableError) and error.file not in collection.named_files
-            # Without its configuration, the answer would be about another scheduler.
+            # A ConfigMap may configure the scheduler. Without it, or without a Node, the answer would be about
+            # another cluster.
             if culprit is None or culprit.kind in ("ConfigMap", "Node"):
                 raise
             if not is_template and not is_stored(culprit.field):
@@ -99,7 +110,10 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
 
 
 def _skip(collection: Contents, culprit: Object, error: ManifestError, *, is_template: bool) -> None:
-    """Remove an unreadable object, and report what it may hold or wait for."""
+    """Remove an unreadable object, and report what it may hold or wait for.
+
+    ``is_template`` says that it is unreadable because it has a variable that nobody has filled in.
+    """
     collection.index.remove(culprit)
     field = culprit.field
     is_bound = field.peek("spec", "nodeName") and field.peek("status", "phase") not in ("Succeeded", "Failed")
@@ -111,13 +125,14 @@ def _skip(collection: Contents, culprit: Object, error: ManifestError, *, is_tem
         error,
         kind=culprit.kind,
         is_in_use=bool(is_bound or field.peek("status", "admission")),
-        waiting=None if may_wait else (),
+        waiting=None if may_wait else (),  # None: its waiting pods are unknown. (): it has none.
     )
     collection.unreadable[culprit.name] = text
     collection.unreadable[culprit.display_name] = text
 
 
 def _read_cluster(collection: Contents, system: System | None) -> Cluster:
+    """Read the cluster once: find all pods, choose the scheduler, let it read its gangs, and add the other pods."""
     existing = _on_known_nodes(collection)
     now = collection.taken_at or collection.times.newest_creation(existing)
     pods, workloads = link_workloads(collection.index, existing, now)
@@ -126,17 +141,20 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
     collection.leftovers = Leftovers(collection.times, collection.notices)
     collection.leftovers.find(pods)
 
-    # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
+    # Two values of ``System`` have no ``QueueSystem`` of their own, and are read as Kubernetes:
+    # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it.
     named = next((known for known in QUEUE_SYSTEMS if known.system is system), KUBERNETES) if system else None
     claims = _pods_by_scheduler(collection, pods, named)
     detected = named or _choose_scheduler(collection, claims)
+    # An input that points to no scheduler is read with YuniKorn's reader, but ``builder.system`` stays empty.
     chosen = detected or YUNIKORN
+    # The readers of Kueue and Kubernetes compare the names with kube-scheduler's profiles themselves.
     _check_scheduler_names(collection, pods, [] if chosen in (KUEUE, KUBERNETES) else claims[chosen])
 
     builder = ClusterBuilder(collection, pods)
     builder.system = detected.system.value if detected else ""
     if chosen is KUEUE:
-        add_stand_ins(builder)
+        add_stand_ins(builder)  # pods for the Workloads whose jobs are not in the input, so that their volumes count
     claimed_objects = Claims(builder)
     builder.finished = {(job.source.namespace, job.source.kind, job.name) for job in workloads if job.finished}
     _read_namespace_weights(builder)
@@ -144,7 +162,7 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
 
     own = {*claims[chosen], *filter(chosen.adopts(collection), claims[None])}
     if chosen is KUEUE:
-        own.update(claims[KUBERNETES])
+        own.update(claims[KUBERNETES])  # the model of Kueue includes kube-scheduler
     chosen.read(builder, [pod for pod in pods if pod in own])
     _add_held_without_pods(builder, workloads)
     foreign = _foreign_pods(builder, chosen, claims, own)
@@ -154,7 +172,10 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
 
 
 def _foreign_pods(builder: ClusterBuilder, chosen: QueueSystem, claims: _Claims, own: set[Pod]) -> ForeignPods:
-    """Return the pods that the chosen scheduler does not place: those of the others, and later ones of DaemonSets."""
+    """Return the pods that the chosen scheduler does not place, which are all but ``own``.
+
+    They are the pods of the other schedulers, and those that a DaemonSet may create at any time or never.
+    """
     collection = builder.collection
     foreign = ForeignPods(builder, placeholders_of)
     for other, claimed in claims.items():
@@ -172,7 +193,7 @@ def _foreign_pods(builder: ClusterBuilder, chosen: QueueSystem, claims: _Claims,
 
 
 def _read_namespace_weights(builder: ClusterBuilder) -> None:
-    """The fairness objective reads Volcano's weights under any scheduler."""
+    """Read Volcano's namespace weights from ResourceQuotas. The fairness objective uses them under any scheduler."""
     for quota in builder.index.of(CORE, "ResourceQuota"):
         from reference.manifests.volcano.queues import namespace_weight
 
@@ -228,7 +249,10 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
 
 
 def _unknown_configuration(builder: ClusterBuilder) -> str:
-    """Return where the scheduler's configuration is, unless a state dump or ``config=FILE`` has supplied it."""
+    """Return where the scheduler's configuration is, if the input points to one that it does not hold, or else "".
+
+    A state dump or ``config=FILE`` may have supplied it after all.
+    """
     collection = builder.collection
     is_supplied = any(
         system.system.value == builder.system and system.is_configured(collection) for system in QUEUE_SYSTEMS
@@ -237,6 +261,10 @@ def _unknown_configuration(builder: ClusterBuilder) -> str:
 
 
 def _on_known_nodes(collection: Contents) -> list[Pod]:
+    """Return the Pod objects of the input, and the pods that its DaemonSet manifests add at once.
+
+    A pod that is bound to a node which the input lacks is marked as lost, and does not count.
+    """
     pods = collection.read_pods()
     if collection.nodes:
         for pod in pods:
@@ -245,7 +273,8 @@ def _on_known_nodes(collection: Contents) -> list[Pod]:
                 text = f"pod {pod.full_name} is bound to node {pod.node}, which is not in the input: it is not counted"
                 collection.notices.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
     mark_tainted(pods, collection.nodes, collection.notices)
-    # A node with a real kubelet always runs system pods.
+    # A node with a real kubelet reports a boot ID, and always runs system pods. If those seem to be missing, the pods
+    # may have been listed for only one namespace.
     namespaces = {pod.namespace for pod in pods if pod.is_bound}
     boots = (text_at(obj, "status", "nodeInfo", "bootID") for obj in collection.node_fields.values())
     if any(boots) and len(namespaces) < 2 and "kube-system" not in namespaces:
@@ -256,7 +285,15 @@ def _on_known_nodes(collection: Contents) -> list[Pod]:
 
 
 def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: Sequence[Pod]) -> None:
-    """Hold the pods of a misspelled scheduler. A name is valid if a scheduler has acted on a pod that has it."""
+    """Put a hold on the waiting pods whose ``schedulerName`` seems to be misspelled.
+
+    A name is valid if it is well known, or if a scheduler has bound or reported on a pod that has it. Any other name is
+    a misspelling if it resembles a well-known one without containing it: ``volcno`` is, and ``volcano2`` is not.
+    ``default`` and ``kube-scheduler`` are mistakes for ``default-scheduler``.
+
+    ``claimed`` has the pods of the chosen scheduler. If one of them has an unknown name that is no misspelling, that is
+    taken for another name of this scheduler, with a caveat.
+    """
     unknown = {pod.scheduler for pod in pods if pod.is_waiting} - {"", *SCHEDULER_NAMES}
     unknown -= {pod.scheduler for pod in pods if pod.scheduler in unknown and (pod.node or pod.message)}
     stems = {name.removesuffix("-scheduler"): name for name in SCHEDULER_NAMES}
@@ -276,7 +313,7 @@ def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: S
 
 
 def _pods_by_scheduler(collection: Contents, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
-    """Sort pods by the scheduler that they ask for."""
+    """Sort pods by the scheduler that they ask for. The scheduler ``first`` gets to claim a pod before the others."""
     order = sorted(QUEUE_SYSTEMS, key=lambda system: system is not first)
     claims: dict[QueueSystem | None, list[Pod]] = {system: [] for system in (*order, None)}
     tests = [(system.claims(collection), claims[system]) for system in order]
@@ -291,7 +328,11 @@ def _pods_by_scheduler(collection: Contents, pods: Sequence[Pod], first: QueueSy
 
 
 def _choose_scheduler(collection: Contents, claims: _Claims) -> QueueSystem | None:
-    """Prefer waiting gangs, then running gangs, then plain pods that wait, then an idle installation."""
+    """Return the scheduler that the input is about, or None if nothing points to one.
+
+    The most waiting gangs decide. Ties go to the scheduler that claims the most pods, then to one that adopts a waiting
+    pod, then to one that is installed, and then to the earliest in ``QUEUE_SYSTEMS``.
+    """
     plain = [pod for pod in claims[None] if pod.is_waiting]
 
     def rank(system: QueueSystem) -> tuple[int, ...]:
@@ -306,6 +347,8 @@ def _choose_scheduler(collection: Contents, claims: _Claims) -> QueueSystem | No
     if any(ranks[best]):
         # The model of Kueue includes kube-scheduler, so it answers for the waiting gangs of both.
         return KUEUE if best is KUBERNETES and ranks[KUEUE][0] else best
+    # No scheduler ranks at all. A pod that states a schedulerName still points to Kubernetes, unless the input has
+    # tables, such as the CSV files of a trace.
     return KUBERNETES if not collection.tables and any(pod.scheduler for pod in claims[None]) else None
 
 
@@ -315,6 +358,7 @@ def _note_other_scheduler(
     """Add caveats for the pods of a scheduler that the answer is not about."""
     waiting = pod_count(pod for pod in pods if pod.is_waiting)
     name = (other or KUBERNETES).system.value
+    # A gang may wait before it has any pods. Only the scheduler's own objects show those.
     groups = other.waiting(builder.collection) if other and not waiting else 0
     if not waiting and not groups and (other is None or not pods):
         return

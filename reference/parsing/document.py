@@ -7,6 +7,12 @@ Readers ask a ``Field`` for a key or a type, and get it or a ``ManifestError``:
 
 A field has only its path. Its ``Document`` finds the line when a message needs one, because a dump has millions of
 values and few messages. ``null`` counts as absent, as it does in Kubernetes.
+
+A *path* is the keys and list indexes that lead to a value. A ``Position`` is a line and a column. A ``Spot`` is the
+YAML parser's record of one value: its position, its spelling, and the spots of its children.
+
+The functions at the end make the root ``Field`` of a YAML or JSON text, of a table row, or of a text that is *embedded*
+in a string of another document. They turn a parser's ``SyntaxProblem`` into a ``ManifestError``.
 """
 
 from __future__ import annotations
@@ -27,9 +33,11 @@ from reference.parsing.yaml_text import YAML_1_1_BOOLEANS, parse_yaml, plain_val
 T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
 
+# With these, one call to ``issuperset`` checks the types of all elements of a list or a mapping.
 _ONLY_DICT: Final[frozenset[type]] = frozenset({dict})
 _ONLY_TEXT: Final[frozenset[type]] = frozenset({str})
 _SECRET_KEYS: Final = frozenset({"env", "envVars", "args", "arguments", "command", "stringData"})
+"""An error does not quote a value below one of these keys, because it may be a password or a token."""
 _VARIABLE: Final = re.compile(
     r"\$[{(]?[A-Za-z_]|<[A-Za-z_%#][^<>]*>|\{[{%A-Za-z_]|[%@]\(?[A-Za-z_]|__[A-Z]"
     r"|^(\?+|\.\.\.|X+|N|TODO|TBD|[A-Z]+ME|(NUM|GPU|REPLICA)[A-Z]*|[A-Z][A-Z0-9]*[_-][A-Z0-9_-]+)([KMGT]i)?$"
@@ -52,12 +60,13 @@ class Document(ABC):
 
     file: str
     prefix: str = ""
+    """What messages put before a path: ``document 2: `` in a file of several, or the path of ``host``."""
     host: Field | None = None
     """The string that holds this document, if it is inside another one."""
 
     @abstractmethod
     def position(self, path: Path, of_key: bool = False) -> Position | None:
-        """Return the position of the value at ``path``, or of its key."""
+        """Return the position of the value at ``path``, or of its key. Return None if the text has no such place."""
 
     def nearest(self, path: Path, of_key: bool = False) -> Position | None:
         """Return the position of ``path``, or of its nearest ancestor if a reader added the value."""
@@ -155,7 +164,10 @@ class Field:
         return f"{self.document.file}:{at.line}" if at else self.document.file
 
     def error(self, expected: str, found: str | None = None, *, of_key: bool = False) -> ManifestError:
-        """Return an error about this value. ``found`` defaults to a description of it."""
+        """Return an error about this value. ``found`` defaults to a description of it.
+
+        With ``of_key``, here and below, the position is that of the value's key.
+        """
         at = self.document.nearest(self.path, of_key)
         line, column = (at.line, at.column) if at else (None, None)
         if found is None:
@@ -164,9 +176,11 @@ class Field:
         return kind(found, expected, self.document.file, line, column, self.where)
 
     def _may_be_secret(self) -> bool:
+        """Return whether an error must not quote the value. A mapping or a list is never quoted anyway."""
         if self.value is None or isinstance(self.value, (dict, list)):
             return False
-        # A wrong indentation or a .env file turns whole blocks of settings into one string.
+        # A wrong indentation or a .env file turns whole blocks of settings into one string. An empty path means that
+        # the whole document is that string.
         is_block = isinstance(self.value, str) and (
             _BLOCK.search(self.value) is not None or not (self.path or isinstance(self.document, _Embedded))
         )
@@ -275,6 +289,7 @@ class Field:
 
     def boolean(self) -> bool:
         """Return the value as a boolean."""
+        # kubectl reads an unquoted yes, no, on or off as a boolean, but our parser leaves it as text.
         if isinstance(self.value, str) and self.value in YAML_1_1_BOOLEANS:
             spot = self.document.spot(self.path)
             if spot is not None and spot.text == self.value:  # unquoted
@@ -296,12 +311,14 @@ class Field:
         if isinstance(self.value, str):
             return self.value
         spelling = self.document.spelling(self.path)
-        if spelling is not None and repr(plain_value(spelling)) == repr(self.value):  # differs if the value is patched
+        # A reader may have put another value at this path. The spelling in the file then does not apply.
+        if spelling is not None and repr(plain_value(spelling)) == repr(self.value):
             return spelling
         return str(self.value).lower() if isinstance(self.value, bool) else str(self.value)
 
 
 def _is_variable(value: object) -> bool:
+    """Return whether the value looks like a placeholder that nobody has filled in."""
     if isinstance(value, dict):  # YAML reads {count} as a mapping
         return list(value.values()) == [None]
     return isinstance(value, str) and len(value) < 200 and _VARIABLE.search(value) is not None
@@ -398,7 +415,11 @@ def embedded_yaml(host: Field, text: str | None = None) -> list[Field]:
 
 
 def embedded_position(host: Field, inner: Position | None) -> Position | None:
-    """Map a position inside a string to the file. Outside a block scalar, use the start of the string."""
+    """Map the position ``inner`` inside the string ``host`` to the file.
+
+    Only the lines of a literal block (``|``) match those of the file, and only its spot has an ``indent``. For any
+    other string, the result is where the string starts.
+    """
     outer = host.document.nearest(host.path)
     spot = host.document.spot(host.path)
     if outer is None or inner is None or spot is None or spot.indent is None:
@@ -420,7 +441,11 @@ def syntax_error(problem: SyntaxProblem, file: str) -> ManifestError:
 
 
 def _located(problem: SyntaxProblem, text: str) -> SyntaxProblem:
-    """Find a missing position with the YAML parser, which reads JSON too."""
+    """Return a problem of the JSON ``text``, with a position if it lacks one and one can be found.
+
+    The YAML parser reads JSON too, so a text that is not too large is parsed again with it. Its result is used only if
+    it is about the same repeated key or the same fault.
+    """
     if problem.at is None and len(text) < 2**24:
         try:
             parse_yaml(text)

@@ -1,8 +1,15 @@
-"""Sorts the pods that Kueue manages into gangs. Each gang is one Workload.
+"""Sorts the pods that Kueue manages into gangs. Each gang is one Workload, Kueue's record of one job.
 
 A pod belongs to a Workload of the input if it names it, or if both have the same owner. The other pods get the Workload
 that Kueue would create: one for a job or a pod group, and otherwise one for each pod. So a new Job of 4 pods is one
 gang, and a Deployment of 4 is four. A pod set becomes a task group, and ``minCount`` allows partial admission.
+
+A *stored* Workload is in the input, and an *implied* one is yet to be created. ``pod.workload`` is neither: it is the
+pod's job, such as a Job or a Deployment, and its type is called ``Job`` here. One ``Pod`` may be a template for several
+replicas. Its ``hold`` says why it cannot be scheduled yet.
+
+The pods are first adjusted in two ways. A job that Kueue preempts does not fail (``_spare_suspended``), and only
+admitted jobs use up a namespace's ResourceQuota (``_within_resource_quotas``).
 """
 
 from __future__ import annotations
@@ -35,16 +42,22 @@ _PREBUILT: Final = "kueue.x-k8s.io/prebuilt-workload-name"
 
 
 def read_workloads(workloads: Workloads, units: Mapping[Pod, Unit]) -> None:
-    """Add every Workload, and the gangs of the pods that have none yet. ``units`` says how Kueue queues each pod."""
+    """Add the gangs of the stored Workloads and of the implied ones to ``workloads``.
+
+    ``units`` says what Kueue queues for each pod: its whole job (``Unit.JOB``), or the pod itself or its pod group
+    (``Unit.POD``).
+    """
     builder = workloads.builder
     stored = Groups(builder.index.of(GROUP, "Workload"))
     _spare_suspended(units, workloads.queues)
     queued_singly = {id(pod.workload) for pod, unit in units.items() if unit is Unit.POD}
     for pod, unit in units.items():
         if pod.hold is not None and pod.hold.code is ReasonCode.SUSPENDED and unit is Unit.JOB:
-            pod.hold = pod.claimed.hold  # Kueue resumes a job when it admits it
+            # Kueue resumes a job when it admits it. Only a hold from the pod's volume or device claims remains.
+            pod.hold = pod.claimed.hold
 
     def workload_named_by(pod: Pod) -> str | None:
+        """Return the stored Workload that the pod names, or else the name of its pod group, if it has one."""
         stated = pod.annotations.first(WORKLOAD) or pod.label(_PREBUILT) or pod.annotation(_PREBUILT)
         if stated is not None and f"{pod.namespace}/{stated.string()}" in stored.objects:
             return stated.string()
@@ -52,16 +65,20 @@ def read_workloads(workloads: Workloads, units: Mapping[Pod, Unit]) -> None:
 
     stored_reader = StoredWorkloads(workloads)
     implied_reader = ImpliedWorkloads(workloads)
+    # ``members`` has the pods of each stored Workload or pod group, and ``rest`` has the others.
     members, rest = stored.sort(_within_resource_quotas(builder, list(units)), workload_named_by)
     for name, pods in members.items():
+        # In a live cluster, ``isolated`` reports an unreadable gang and lets the others be read.
         with builder.isolated(stored.objects.get(name) or pods[0], name, pods):
             if name in stored.objects:
                 stored_reader.add(stored.objects[name], pods)
             else:
                 implied_reader.add(name, pods, is_job=id(pods[0].workload) not in queued_singly)
+    # A pod is also in ``rest`` if its owner has several stored Workloads. It gets no implied one on top of those.
     for pods in by_workload(pod for pod in rest if not stored.owning(pod)).values():
         job = pods[0].workload
         with builder.isolated(pods[0], job.full_name if job else pods[0].full_name, pods):
+            # A job is ``independent`` if each of its pods is useful alone, as in a Deployment.
             if job is not None and not job.independent and id(job) not in queued_singly:
                 implied_reader.add(job.full_name, pods, is_job=True)
             else:
@@ -88,7 +105,12 @@ def _add_one_by_one(reader: ImpliedWorkloads, pods: list[Pod]) -> None:
 
 
 def _spare_suspended(units: Mapping[Pod, Unit], queues: KueueQueues) -> None:
-    """Kueue preempts a job by suspending it, and the pods that end then do not count as failures."""
+    """Change the controllers of queued jobs so that a preemption cannot fail the job.
+
+    Kueue preempts a job by suspending it, and the pods that end then do not count as failures. So a controller that may
+    abort on a lost pod replaces the pod instead. Its own reaction still applies to the loss of a node (``on_drain``).
+    If no ClusterQueue preempts, nothing needs to change.
+    """
     never = PreemptionPolicy.NEVER
     if all(queue.within_cluster_queue == never and queue.reclaim_within_cohort == never for queue in queues.specs):
         return
@@ -104,7 +126,12 @@ def _spare_suspended(units: Mapping[Pod, Unit], queues: KueueQueues) -> None:
 
 
 def _within_resource_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> Sequence[Pod]:
-    """Only admitted jobs create pods, so each job is checked alone, and the model lets them compete."""
+    """Return the pods, with a hold on those that a ResourceQuota refuses even if no other waiting job starts.
+
+    Only admitted jobs create pods, and it is not known yet which those are. So in a namespace whose quota is too small
+    for all jobs together, each job is checked alone. The namespace is marked as contested, so that the cluster keeps
+    its quota and the jobs compete for it later.
+    """
     together = {pod.namespace for pod in within_quotas(builder, pods) if is_over_quota(pod)}
     result = [pod for pod in pods if pod.namespace not in together]
     for own in by_workload(pod for pod in pods if pod.namespace in together).values():

@@ -3,6 +3,10 @@
 A manifest describes pods that do not exist yet, and each kind does so in its own way. An adapter turns one object into
 ``Workload``s of pod sets, which every queue system can read. For a RayJob, those are the head, each worker group and
 the submitter. To add a kind, write a module and register it in ``ADAPTERS``.
+
+A *pod set* is a number of pods made from one template. A *queue system* is the reader for one scheduler, such as Kueue
+or Volcano, and makes gangs of the pod sets. base.py defines the types. ``SUPPORTING_KINDS`` lists the objects that
+create no pods but affect them.
 """
 
 import functools
@@ -42,7 +46,8 @@ ADAPTERS: dict[tuple[str, str], Adapter] = {
     **{("kubeflow.org", kind): kubeflow.training_job for kind in kubeflow.REPLICA_SPECS},
     (train_job.GROUP, "TrainJob"): train_job.train_job,
 }
-"""Adapters by API group and kind."""
+"""Adapters by API group and kind. ``scheduled`` turns the adapter of a job into one for a CronJob's next run."""
+# An AppWrapper holds objects of the other kinds, so its adapter needs the finished table.
 ADAPTERS["workload.codeflare.dev", "AppWrapper"] = functools.partial(app_wrapper.app_wrapper, adapters=ADAPTERS)
 SUPPORTING_KINDS = (
     ("node.k8s.io", "RuntimeClass"),
@@ -62,6 +67,10 @@ SUPPORTING_KINDS = (
     (train_job.GROUP, "TrainingRuntime"),
     (train_job.GROUP, "ClusterTrainingRuntime"),
 )
-"""The kinds that adapters and admission look up."""
+"""The API group and kind of the objects that pods and workloads depend on. The core group is the empty string.
+
+They are read along with the workloads, and looked up when needed: a LimitRange for default requests, for example, or a
+TrainingRuntime for the pod templates of a TrainJob.
+"""
 
 __all__ = ["ADAPTERS", "SUPPORTING_KINDS", "Adapter", "GangRequest", "PodSet", "Workload"]

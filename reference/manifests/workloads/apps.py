@@ -1,7 +1,8 @@
 """Deployment, ReplicaSet and StatefulSet: ``replicas`` copies of one pod template.
 
 A Deployment with ``replicas: 3`` is one workload with one set of three pods, each of which is useful alone. The pods
-of a StatefulSet belong together, have a claim each, and by default are created one after the other.
+of a StatefulSet belong together, and by default are created one after the other. Each gets its own
+PersistentVolumeClaim from every entry of ``volumeClaimTemplates``.
 """
 
 from __future__ import annotations
@@ -16,11 +17,15 @@ from reference.manifests.core.templates import pod_template, text_at
 from reference.manifests.workloads.base import PodSet, Workload
 
 _REVISION_LABELS: Final = {"Deployment": "pod-template-hash", "StatefulSet": "controller-revision-hash"}
-"""The label that tells the revisions of a workload apart, for ``matchLabelKeys``. Its name stands in for the hash."""
+"""By kind, the label that the controller adds to pods to tell the revisions of their template apart.
+
+Affinity and spread rules may refer to it in ``matchLabelKeys``. Its real value is a hash of the template, and here the
+name of the workload stands in for that.
+"""
 
 
 def replicated(obj: Object, index: Index) -> Iterator[Workload]:
-    """Read ``replicas`` pods of one template."""
+    """Yield the one workload of ``obj``. Every adapter is given the ``index`` of all objects, which is unused here."""
     spec = obj.field.need("spec", "a spec with a pod template")
     is_stateful = obj.kind == "StatefulSet"
     selector = texts(spec.get("selector"), "matchLabels").raw
@@ -30,6 +35,7 @@ def replicated(obj: Object, index: Index) -> Iterator[Workload]:
     template = pod_template(spec, revision)
     claims = spec.list_of("volumeClaimTemplates") if is_stateful else []
     if claims:
+        # A claim's name ends in the number of its pod, and ``spec.ordinals.start`` may set the first number.
         first = first_ordinal(spec)
         template = with_claim_templates(template, claims, obj.name, range(first, first + count))
     pods = PodSet(name="main", count=count, template=template, in_order=in_order, owner_metadata=obj.metadata)

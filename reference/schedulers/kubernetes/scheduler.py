@@ -15,6 +15,14 @@ to take later. For a PodGroup with a ``minCount`` of 2, on a node with room:
     cycle                           both pods are assumed
     bind_succeeded, bind_failed     one pod is bound; the other is pending again, and its root backs off
 
+A root whose cycle fails either *backs off*, which is to wait for a delay, or is set aside as *unschedulable* until an
+event *wakes* it or a timeout passes. In a tree, the *leaves* are PodGroups, which have the pods, and the groups above
+them are CompositePodGroups. A group's ``least`` is its ``minCount`` or ``minGroupCount``, or 1 if it has none.
+
+*Upstream* is the real kube-scheduler. PreEnqueue, PodGroupPostFilter, PreBind and Bind are its names for the steps that
+check a root before it is queued, look for victims, and bind a pod. ``Options.edition`` says whether to follow its
+documentation or its code where they differ.
+
 Labels such as (K4) are the numbered rules in specs/kubernetes/reference.md.
 """
 
@@ -63,12 +71,13 @@ class Scheduler:
         self.index = Index(self.snapshot, self.options)
         """Finds a pod's best node in the snapshot without trying every node."""
         self.conditions: dict[str, Condition] = {}
-        """PodGroupInitiallyScheduled, by PodGroup. CompositePodGroups get no condition in 1.37 (K22)."""
+        """The status condition PodGroupInitiallyScheduled, by PodGroup. CompositePodGroups get none in 1.37 (K22)."""
         self.running: Cycle | None = None
+        """The cycle that has been popped but not decided. Other events may arrive in between."""
         self.parked: dict[str, Assignment] = {}
         """Further nominations, by pod. batch.py keeps them here for pods that it has not queued at the moment."""
         self.ties: NodeChoices | None = None
-        """If set, these choose among the best nodes and domains."""
+        """Chooses among equally good nodes and topology domains. With None, the order of the names decides."""
         self._binding: set[str] = set()
         """The assumed pods."""
         self._candidates: Candidates | None = None
@@ -153,6 +162,7 @@ class Scheduler:
             return _refused(EventName.CREATE_POD, pod.name, "the pod already exists")
         if not pod.pod_group and self.registry.is_group(pod.name):
             return _refused(EventName.CREATE_POD, pod.name, "a group has the same name")
+        # The time and a serial number order the pods of equal priority.
         tracked = TrackedPod(pod, first_seen=(self.queue.now, self.queue.number()))
         self.registry.add_pod(tracked)
         if node:
@@ -160,7 +170,7 @@ class Scheduler:
             self.cache.add(pod, node)
             self._wake_for_bound_pod()
         root = self.registry.key_of(pod)
-        if root is None:
+        if root is None:  # its group or an ancestor is missing, or the tree is too deep, so it cannot be queued
             return Record(EventName.CREATE_POD, pod.name)
         self._wake(root)
         return Record(EventName.CREATE_POD, pod.name, activated=self._ungate(root))
@@ -181,7 +191,7 @@ class Scheduler:
             return _refused(EventName.DELETE_POD, name, "there is no such pod")
         root = self.registry.key_of(self.registry.pods[name].pod)
         self._binding.discard(name)
-        frees_room = name in self.registry.nominated
+        frees_room = name in self.registry.nominated  # a nomination keeps room from other pods
         tracked = self.registry.remove_pod(name)
         if tracked.phase is not Phase.PENDING:
             self.cache.remove(name)
@@ -217,6 +227,7 @@ class Scheduler:
         if shape != entry.shape:
             self.queue.activate(entry, shape)
             return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="groups were added or removed")
+        # The longest backoff of a group grows with the number of its pending pods.
         entry.members = len(list(registry.pending(root))) if registry.is_group(root) else 0
         problem = registry.why_invalid(root, self.options.edition)
         if problem is not None:
@@ -254,8 +265,10 @@ class Scheduler:
             return self._succeed(cycle, result)
         preemption = self._post_filter(cycle.tree)
         self._set_conditions(cycle.tree, Reason.UNSCHEDULABLE)
+        # ``failure`` says why no room can be made. It is empty if the preemption works.
         if not preemption.failure:
             return self._preempt(cycle, result, preemption)
+        # The cycle has not seen the events since its snapshot. If one may help, the root must not wait for another.
         if cycle.event_seen:
             self.queue.back_off(cycle.entry)
         else:
@@ -281,6 +294,8 @@ class Scheduler:
         if refusal := why_not_eligible(registry, self.snapshot, tree.name, self.options):
             return Preemption(failure=refusal)
         priority, candidates = registry.priority(tree.name), self._candidates
+        # The cached victims serve only the same priority and the same nodes. A snapshot's ``shape`` counts the changes
+        # to its set of nodes, and is unrelated to the shape of a tree of groups.
         if candidates is None or candidates.priority != priority or candidates.shape != self.snapshot.shape:
             candidates = Candidates(registry, self.snapshot, priority, self.options)
             self._candidates = candidates
@@ -378,6 +393,8 @@ class Scheduler:
         tracked.phase, tracked.node = Phase.PENDING, ""
         root = self.registry.key_of(tracked.pod)
         self._wake_all(but=root)
+        # A root that was dropped from the queue counts as gated. In any other place than these two, it is due for
+        # another try already.
         if root is not None and self.queue.place(root) in (Place.GATED, Place.UNSCHEDULABLE):
             entry = self.queue.entry(root, self.registry.priority(root))
             entry.shape = self.registry.shape(root)
@@ -432,7 +449,7 @@ class Scheduler:
         self.queue.wake(root)
 
     def _wake_all(self, but: str | None = None) -> None:
-        """Record that room may be free, for the running cycle and all unschedulable roots."""
+        """Record that room may be free, for the running cycle and all unschedulable roots except ``but``."""
         if self.running is not None:
             self.running.event_seen = True
         for root in self.queue.unschedulable():
@@ -440,7 +457,7 @@ class Scheduler:
                 self.queue.wake(root)
 
     def _wake_for_bound_pod(self) -> None:
-        """Wake the roots with rules between pods, which a newly bound pod may help."""
+        """Wake the roots with required rules between pods, such as affinity, which a newly bound pod may satisfy."""
         for root in self.queue.unschedulable():
             if any(tracked.pod.spec.has_required_rules for tracked in self.registry.pending(root)):
                 self.queue.wake(root)

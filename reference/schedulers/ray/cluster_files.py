@@ -11,6 +11,13 @@ and not by its file's name:
     other JSON                                     a request
 
 ``read.load_request`` then combines the result into one request.
+
+A *request* is the input of Ray's autoscaler: the nodes that exist and the demand, perhaps with node types. A *snapshot*
+is the output of ``gangproof snapshot --ray``. It contains the state of the GCS, Ray's central store, which is what the
+imported ``is_snapshot`` recognises. A document may also have ``prices`` for the node types.
+
+A file is *named* if the user gave its own path, and not only its directory. The documents of a named file must be
+input, while unrelated ones in a directory are skipped with a warning.
 """
 
 from __future__ import annotations
@@ -56,6 +63,7 @@ REQUEST_KEYS: Final = (
     "cloud_resource_availabilities",
 )
 _EMBEDDED: Final = {"RayJob": "rayClusterSpec", "RayService": "rayClusterConfig"}
+"""By kind, the key of ``spec`` that holds the spec of a RayCluster."""
 _LOCAL_NEEDS_STATUS: Final = (
     "the local provider does not state the resources of its machines: "
     "run `ray status -v > status.txt` on the head node, and pass status.txt too"
@@ -68,23 +76,26 @@ class RayFiles:
     """The documents of the input: at most one cluster and one request."""
 
     cluster: RayNodes | None = None
+    """The node types, and the nodes with which the cluster starts."""
     request: Field | None = None
     notices: Notices = field(default_factory=Notices)
     embedded: Field | None = None
     """The cluster spec of a RayJob or RayService. It is used if there is no other cluster."""
     tables: Tables = field(default_factory=Tables)
+    """The rows of ``ray list``, by what they list."""
     collected: Field | None = None
-    """The cluster YAML inside a snapshot. It too gives way to another cluster."""
+    """The cluster YAML inside a snapshot. It is used if no file is a cluster, and is preferred to ``embedded``."""
     autoscales: bool = True
+    """Whether the cluster of a snapshot autoscales."""
     ray_version: str = ""
     """The version that a snapshot reports."""
     prices: Field | None = None
     is_cluster_replaced: bool = False
-    """Whether ``cluster`` takes the place of the one in the other files."""
+    """Whether ``cluster`` comes from the file ``config``, so that a cluster in the other files is ignored."""
     local: Field | None = None
     """A cluster YAML with the local provider. It lists machines, whose resources only a running Ray knows."""
     mistakes: list[Mistake] = field(default_factory=list)
-    """Those in the manifests of KubeRay that were never applied."""
+    """What the schema check finds in the KubeRay manifests that no API server has accepted yet."""
 
     @property
     def release(self) -> str:
@@ -99,6 +110,7 @@ class RayFiles:
         if self.request is not None:
             parts.add("request")
         has_node_types = self.request is not None and self.request.get("node_types") is not None
+        # A cluster that is only inferred from `ray status`, or that came inside a snapshot, does not count.
         has_cluster_file = self.cluster and not self.cluster.is_inferred and self.cluster.source is not self.collected
         if has_node_types or has_cluster_file:
             parts.add("cluster")
@@ -135,7 +147,7 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES, co
                 raise
             text = ""
         if is_status(text):
-            statuses.append((text, str(path)))
+            statuses.append((text, str(path)))  # read last, when the node types are known
         elif is_named or (text and has_input_suffix(path.name) and format_of(path, text) != "csv"):
             _take_file(path, text, found, amounts, is_named=is_named)
         else:
@@ -143,6 +155,8 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES, co
     for page in found.tables.full_pages:
         text = "`ray list` stops at 100 rows, so some may be missing: raise its --limit"
         found.notices.caveat(page, Caveat.of(CaveatCode.PARTIAL_RAY_LIST, text))
+    # Without a cluster file, the node types come from a snapshot, else from a RayJob or RayService, else from the nodes
+    # that `ray status` shows.
     if found.cluster is None and found.collected is not None:
         cluster = read_cluster_yaml(found.collected, amounts, found.notices)
         found.cluster = replace(cluster, autoscales=found.autoscales)
@@ -154,6 +168,7 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES, co
             found.cluster = read_fixed_cluster(status, found.local, amounts, found.notices)
             _take(status, found, amounts)
             continue
+        # A cluster file's first node is its head.
         head = found.cluster.instances[0].node_type
         _take(read_status(text, file, found.cluster.node_types, head, found.notices), found, amounts)
     if found.local and not _knows_nodes(found):
@@ -162,17 +177,20 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES, co
 
 
 def _knows_nodes(found: RayFiles) -> bool:
+    """Return whether the input has a source of nodes other than a cluster YAML with the local provider."""
     return bool(
         "cluster" in found.parts or found.cluster or found.tables.rows or (found.request and is_snapshot(found.request))
     )
 
 
 def _is_local(root: Field) -> bool:
+    """Return whether this is a cluster YAML that only lists existing machines, and has no node types."""
     provider = root.mapping().get("provider")
     return isinstance(provider, dict) and provider.get("type") == "local" and not root.peek("available_node_types")
 
 
 def _take_file(path: Path, text: str, found: RayFiles, amounts: Amounts, *, is_named: bool) -> None:
+    """Add each document of a JSON or YAML file to ``found``."""
     refuse_text_table(text, str(path))
     is_json = format_of(path, text) == "json"
     for root in read_documents(path, text.encode()) if is_json else yaml_fields(text, str(path)):
@@ -186,7 +204,7 @@ def _take_file(path: Path, text: str, found: RayFiles, amounts: Amounts, *, is_n
 
 
 def _is_input(root: Field) -> bool:
-    """A directory may also hold other documents, such as the values of a Helm chart."""
+    """Return whether the document has a key that we know. A directory may hold others, such as Helm values."""
     if not isinstance(root.value, dict):
         return False
     marks = {SNAPSHOT, "kind", "available_node_types", PRICES, *REQUEST_KEYS}
@@ -194,12 +212,18 @@ def _is_input(root: Field) -> bool:
 
 
 def _items(root: Field) -> list[Field]:
+    """Return the items of a Kubernetes list, or else the document itself."""
     members = root.mapping(_EXPECTED)
     kind = members.get("kind")
     return root.list_of("items") if isinstance(kind, str) and kind.endswith("List") else [root]
 
 
 def _take(root: Field, found: RayFiles, amounts: Amounts) -> None:
+    """Store one document in the field of ``found`` that its keys call for.
+
+    Prices may stand alone or beside other content. A Kubernetes object that describes no Ray cluster is skipped with a
+    warning. A request has no key that marks it, so it is whatever remains.
+    """
     members = root.mapping(_EXPECTED)
     if members.get("kind") in ("RayCluster", "RayJob", "RayService") and not found.is_cluster_replaced:
         _check_manifest(root, found)
@@ -235,6 +259,7 @@ def _take(root: Field, found: RayFiles, amounts: Amounts) -> None:
 
 
 def _take_snapshot(root: Field, found: RayFiles, amounts: Amounts) -> None:
+    """Store the parts of a snapshot. Its ``status``, the state of the GCS, becomes the request."""
     root.need(SNAPSHOT, "the version of the format").integer(1, 1, "version 1; a later one needs a newer gangproof")
     found.collected = root.get("cluster")
     found.autoscales = root.optional("autoscales", Field.boolean, True)
@@ -252,6 +277,7 @@ def _embedded_cluster(root: Field) -> Field | None:
 
 
 def _check_manifest(root: Field, found: RayFiles) -> None:
+    """Report a manifest's schema mistakes. An object that an API server has stored is not checked."""
     if not is_stored(root):
         for mistake in object_mistakes(root, "ray.io", text_at(root, "kind")):
             found.mistakes.append(mistake)

@@ -11,7 +11,15 @@ running task of lower priority, with the preempt action configured:
     run_session    the gang's tasks are bound
 
 Each event returns a ``Record``. An impossible event, such as removing a node twice, changes nothing and returns the
-reason, which upstream only logs.
+reason, which *upstream*, the real Volcano, only logs.
+
+A session runs the configured *actions*, such as enqueue, allocate and preempt. It may *pipeline* a task, which is to
+promise it room that is still being released. A *HyperNode* is a network domain, such as a rack, and those of a lower
+*tier* are further down in their tree. ``TOP`` stands above them all.
+
+Some methods are not events, and only save time. ``restart`` and ``adopt`` reuse the cache for another snapshot.
+``shown_jobs`` and ``_leave_line`` are hooks for the subclass ``BacklogScheduler`` (backlog.py), which keeps equal
+waiting jobs in lines and shows a session only the first of each line.
 """
 
 from __future__ import annotations
@@ -49,10 +57,11 @@ from reference.schedulers.volcano.usage import QueueUsage
 
 
 class Scheduler:
-    """The cache. Task names are unique in the cluster.
+    """Volcano's cache, and the events that change it. Task names are unique in the cluster.
 
-    ``running`` and ``foreign`` are pods outside any job, which never end. The resources of the ``foreign`` ones are
-    part of ``Node.occupied`` already. ``observer`` is called after each step of a session.
+    ``running`` and ``foreign`` are pods outside any job, which never end. They differ in how they are counted. A node
+    comes with an amount that is in use already, ``Node.occupied``. That includes the ``foreign`` pods, while the
+    ``running`` ones are added to it. ``observer`` is called after each step of a session.
     """
 
     def __init__(
@@ -78,12 +87,13 @@ class Scheduler:
         self.jobs: dict[str, Job] = {}
         self.tasks: dict[str, Task] = {}
         self.quotas: dict[tuple[str, str], int] = {}
-        """volcano.sh/namespace.weight by namespace and ResourceQuota, including invalid values."""
+        """The value of volcano.sh/namespace.weight, by namespace and ResourceQuota. One below 1 is kept but invalid."""
         self._given_hyper_nodes = tuple(hyper_nodes)
         """The network domains, such as racks. ``hyper_nodes`` is their tree over the present nodes."""
         self._numbers = serial_numbers()
         """Numbers jobs and tasks in the order of their creation."""
         self._held: dict[str, Resources] = {}
+        """By node, the total of the ``running`` pods."""
         self._around = Neighbourhood()
         """Which pods are where, for the rules between pods."""
         self._usage = QueueUsage()
@@ -141,7 +151,11 @@ class Scheduler:
         return Record(EventName.UNCORDON_NODE, name)
 
     def set_hyper_nodes(self, hyper_nodes: Iterable[HyperNode]) -> Record:
-        """Replace the HyperNodes. A job with a topology is assigned to the lowest that holds its running pods."""
+        """Replace the HyperNodes, and work out again which one each job occupies.
+
+        A job with a network topology gets the lowest HyperNode that holds all its running pods. A job without a
+        topology or without running pods gets none, which is the empty name.
+        """
         lowest_first = tuple(sorted(hyper_nodes, key=lambda hyper_node: (hyper_node.tier, hyper_node.name)))
         if lowest_first != self._given_hyper_nodes:
             self._given_hyper_nodes = lowest_first
@@ -215,6 +229,7 @@ class Scheduler:
         """Add a job that stayed through ``restart``. The result is the same as if it had been added anew."""
         self.jobs[job.name] = job
         job.number = next(self._numbers)
+        # Undo what earlier sessions have recorded on the job and its tasks.
         job.phase = job.spec.phase
         job.allocated_hyper_node = job.spec.allocated_hyper_node
         job.reason = ""
@@ -355,7 +370,7 @@ class Scheduler:
         return self.jobs
 
     def held(self, node: str) -> Resources:
-        """Return the resources that pods outside any job hold on a node."""
+        """Return the resources that the constructor's ``running`` pods hold on a node."""
         return self._held.get(node, Resources())
 
     def check_invariants(self) -> list[str]:
@@ -365,7 +380,10 @@ class Scheduler:
     # --- helpers ---
 
     def _leave_line(self, job: Job) -> Job | None:
-        """For ``BacklogScheduler``: a job no longer waits to be enqueued, so return the job hidden behind it."""
+        """Take ``job`` out of its line, and return the job that a session sees in its place, if any.
+
+        Only ``BacklogScheduler`` has lines, so here there is none.
+        """
         return None
 
     def _set_nodes(self, nodes: dict[str, NodeInfo]) -> None:
@@ -373,12 +391,14 @@ class Scheduler:
         self.nodes = dict(sorted(nodes.items()))
         in_order = list(self.nodes.values())
         self._index = NodeIndex(in_order)
+        """Speeds up the search for a node. It must be told of each node that changes, with ``touch``."""
         self.hyper_nodes = HyperNodes(self._given_hyper_nodes, in_order)
         self._total: Amounts = {}
         for node in in_order:
             change(self._total, node.allocatable)
 
     def _take_off_node(self, task: Task) -> None:
+        """Free the room that a task holds, if any. The caller changes its status afterwards."""
         if task.node:
             if task.status is not TaskStatus.SUCCEEDED:
                 self.nodes[task.node].remove(task)

@@ -8,7 +8,18 @@ For example, a Hard gang needs 4 nodes, and 3 are free. After ``submit``, ``deci
 jumps to the gang's timeout, at which they are released and the gang fails, and ``why`` reports "placeholder timeout: 3
 of 4 reserved".
 
-gang_shim.py has ``submit`` and the messages to and from the core. An *ask* is a pod that waits for a node.
+The *core* is the part of YuniKorn that decides, and the *shim* is the part that creates and deletes pods. An *ask* is a
+pod that waits for a node. At its timeout a *Hard* gang fails, while a *Soft* one goes on as ordinary pods.
+
+The base class in gang_shim.py has ``submit``, and these members that are used here:
+
+    partition        the core, with its clock ``now`` in milliseconds and its ``outbox`` of messages for the shim
+    listen           lets the shim handle those messages
+    gangs, ended     the gangs by name: those that the core still has, and those that were rejected or have ended
+    steps            the log of what has happened
+    _due_starts      the gangs whose real pods the shim will ask for, each with its time, earliest first
+    _due_releases    the same for the pods whose deletion it will confirm
+    _undersized      the (gang, task group) pairs whose placeholders are smaller than their real pods
 """
 
 from __future__ import annotations
@@ -60,9 +71,10 @@ class Gangs(GangShim):
         return self._pending(self.gangs[name]) if name in self.gangs else []
 
     def record_refusals(self) -> list[tuple[int, str]]:
-        """Return a list that grows during the run, whenever a gang finds no room for the first time at a moment.
+        """Return a list that grows during the run, whenever a cycle finds no node or no quota for a gang.
 
-        Each entry has the number of steps so far, and the name of the gang.
+        Each entry has the number of steps so far, and the name of the gang. A gang gets at most one for each time on
+        the clock.
         """
         refusals: list[tuple[int, str]] = []
         last_time: dict[Gang, int] = {}
@@ -124,13 +136,16 @@ class Gangs(GangShim):
     def ask_deadlines(self, last_change: int) -> Iterator[int]:
         """Yield the future times at which an ask may reserve a node, or preempt in a state that it has not tried.
 
-        An attempt that has failed since ``last_change`` would only fail again.
+        ``last_change`` is the last time at which a timer fired or a cycle did something. An ask first tries to preempt
+        after its queue's delay, and then every ``RETRY_MS``. An attempt that has failed since ``last_change`` would
+        only fail again, so later ones are left out. This is what lets ``finish`` end.
         """
         now = self.partition.now
         for leaf in self.partition.queues.values():
             if not leaf.backlog.waiting.apps:
                 continue
             preempts = can_preempt(self.partition, leaf)
+            # Asks with equal timing have the same deadlines, so one of them is enough.
             distinct_asks = {_timing(ask): ask for app in leaf.backlog.waiting.apps for ask in app.waiting}
             for ask in distinct_asks.values():
                 if ask.created + RESERVATION_DELAY_MS >= now:
@@ -159,6 +174,7 @@ class Gangs(GangShim):
         expired = [app for app in partition.applications.values() if app.placeholder_timer == due]
         for app in expired:
             gang = self.gangs[app.id]
+            # An Accepted application does not run yet. Record why before the timer takes its placeholders and asks.
             if app.state is ApplicationState.ACCEPTED:
                 cause, bound = self._cause(gang), len(gang.bound)
                 members = sum(group.min_member for group in gang.groups.values())
@@ -176,19 +192,25 @@ class Gangs(GangShim):
     # Reasons
 
     def why(self, name: str) -> Reason:
-        """Return why a submitted gang does not run."""
+        """Return why a submitted gang does not run.
+
+        A rejection or a timeout comes first, because it has ended the gang or its attempt to hold room. Otherwise the
+        reason is why its next pod waits. ``gang.rejected``, ``timed_out`` and ``preempted`` are each a reason, or None
+        if that has not happened.
+        """
         gang = self.gangs.get(name) or self.ended[name]
         if gang.rejected:
             return reworded(gang.rejected, f"rejected: {gang.rejected}")
         if name in self.ended and gang.timed_out:
             return gang.timed_out
         cause, bound, members = self._cause(gang), len(gang.bound), gang.needed.total()
+        # A gang that has timed out without ending has gone on as ordinary pods. It may have lost some to a preemption.
         if gang.timed_out and cause is gang.preempted:
             return reworded(cause, f"{cause}; {gang.timed_out}")
         if gang.timed_out:
             text = f"placeholder timeout, resumed without its gang (Soft): {bound} of {members} pods run; {cause}"
             return timed_out(cause, text, bound, members)
-        if gang.unreserved:
+        if gang.unreserved:  # it still waits for placeholders, so their size is not the problem yet
             return cause
         for group in gang.missing():
             if (name, group) in self._undersized:
@@ -198,6 +220,7 @@ class Gangs(GangShim):
         return cause
 
     def _pending(self, gang: Gang) -> list[Request]:
+        """Return a gang's asks that have no node. Gangs may share an application, whose name is ``counts_as``."""
         app = self.partition.applications.get(gang.application.counts_as)
         if app is None:
             return []
@@ -205,7 +228,7 @@ class Gangs(GangShim):
 
     def _cause(self, gang: Gang) -> Reason:
         """Return why the first ask that the gang needs is waiting, or else how it lost its pods."""
-        missing = gang.missing()
+        missing = gang.missing()  # by task group, how many real pods it lacks
         for ask in self._pending(gang):
             if ask.task_group in missing or not missing:
                 return why_waiting(self.partition, self.partition.applications[ask.application], ask)

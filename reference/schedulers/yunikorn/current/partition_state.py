@@ -2,15 +2,19 @@
 
 YuniKorn's *core* decides, and its *shim* talks to Kubernetes. The core knows a pod as a ``Request``: an *ask* while it
 waits, and an *allocation* once it has a node. A gang first holds its room with *placeholder* pods. A real pod that is
-to replace one is *parked* until the shim confirms that the placeholder is gone.
+to replace one is *parked* until the shim confirms that the placeholder is gone. Until then, each is the other's
+``link``. An ask that finds no room may *reserve* a node, which keeps other asks off it.
 
 One pod is counted in several places: on its node, in its application, in each queue up to the root, and for its user.
 The methods here keep those in step, so that the events (partition.py) and the cycle (cycle.py) need not. When a pod of
 2 GPUs ends, for example, ``drop`` takes those GPUs out of all four, and raises ``epoch`` so that the asks which have
 failed are tried again.
 
-Upstream leaks a pod or resources in a few cases, such as an application that ends while it holds allocations. Here the
-accounting stays correct, and each such place says so.
+Applications are in the *leaf* queues. A leaf's ``backlog`` lists those that a cycle has to try, and must be updated
+whenever their asks or allocations change. A request's ``neighbours`` are its rules between pods, such as affinity.
+
+*Upstream*, the real YuniKorn, leaks a pod or resources in a few cases, such as an application that ends while it holds
+allocations. Here the accounting stays correct, and each such place says so.
 """
 
 from __future__ import annotations
@@ -55,7 +59,8 @@ class PartitionOptions:
     """The options of a run.
 
     With ``root_maximum_from_nodes`` the root's maximum is the total of the nodes. Without it the root's configuration
-    applies, as in upstream's queue tests. ``repaired`` applies the fixes of specs/yunikorn/current/findings.
+    applies, as in upstream's queue tests. ``repaired`` fixes the faults of upstream that are described in
+    specs/yunikorn/current/findings.
     """
 
     node_order: NodeOrder = NodeOrder.FAIR
@@ -72,11 +77,17 @@ class Shortcuts:
     shapes: dict[object, int] = field(default_factory=dict)
     """Numbers the *shapes* of asks. Asks of one shape have the same size and constraints, so the same nodes fit."""
     refused: dict[int, tuple[Request, str, set[Application]]] = field(default_factory=dict)
-    """By shape: an ask whose predicates refused the best node to reserve, that node, and the applications."""
+    """The asks that could not reserve a node, because the predicates refused the best one.
+
+    By shape, it has one such ask, that node, and the applications to try again once an acceptable node is the best.
+    """
     failed_preemptions: dict[object, tuple[object, Obstacle]] = field(default_factory=dict)
-    """For each kind of attempt, the state in which it last failed, and why."""
+    """The ``epoch`` and count of node changes at which a preemption last failed, and why it did.
+
+    The key is the ask's leaf, shape, priority and reserved node. An equal ask fails too until something changes.
+    """
     victim_searches: dict[object, object] = field(default_factory=dict)
-    """Every change of an allocation or of the configuration clears them."""
+    """The possible victims that preemption has worked out. Any change of an allocation or queue setting clears it."""
 
 
 class PartitionState:
@@ -99,6 +110,7 @@ class PartitionState:
         self.ended: list[Application] = []
         """Applications that have left their queue. Their IDs may be reused."""
         self._arrivals = serial_numbers()
+        """Serial numbers, which order the applications or requests of equal age."""
 
         # Nodes
         self.nodes = Nodes((), self.options.node_order, weights=self.options.resource_weights)
@@ -117,9 +129,9 @@ class PartitionState:
         # What a caller may set to steer or watch a run
         self.predicates: Predicates | None = None
         self.max_preemptions: int | None = None
-        """After this many asks have evicted pods, no other does."""
+        """After this many asks have evicted pods, no other does. None means no limit."""
         self.choices: Choices | None = None
-        """They break the ties between victims. Without them, the pod that the core has seen last goes first."""
+        """Breaks the ties between victims. With None, the pod that the core has seen last goes first."""
         self.on_refusal: Callable[[Request], None] | None = None
         """An observer of the asks that a cycle finds no node or no quota for."""
 
@@ -184,7 +196,7 @@ class PartitionState:
         app.state_timer = None
         if old is ApplicationState.RUNNING:
             app.queue.stop_running()
-            if app.queue.limits.has_max_applications:
+            if app.queue.limits.has_max_applications:  # another application may now be allowed to run
                 self.epoch += 1
         app.state = new
         app.log.append(new)
@@ -209,6 +221,7 @@ class PartitionState:
         Their allocations are released. Upstream deducts them from the queue but leaves them on the node.
         """
         for app in self._terminated:
+            # It may have been removed already, and another application may have its ID.
             if self.applications.get(app.id) is app:
                 self.forget_asks(app)
                 left = list(app.allocations.values())
@@ -236,7 +249,7 @@ class PartitionState:
             app.data_of(request.task_group).count += 1
 
     def make_pending(self, app: Application, request: Request, *equal: Request) -> None:
-        """Add ``request`` to the pending asks, and others that differ only in their keys."""
+        """Add ``request`` to the pending asks, and also the ``equal`` asks, which differ from it only in their keys."""
         key = (request.resources, request.required_node, request.constraints, request.neighbours)
         shape = self.shortcuts.shapes.setdefault(key, len(self.shortcuts.shapes))
         for ask in (request, *equal):
@@ -308,6 +321,7 @@ class PartitionState:
         self.shortcuts.victim_searches.clear()
         request.node = node
         self.on_node[node][request.id] = request
+        # A new pod can help an ask that has failed, if it satisfies that ask's affinity or spread rule.
         if self.nodes.take(node, request.resources, request.neighbours, request.id):
             self.epoch += 1
 
@@ -338,11 +352,15 @@ class PartitionState:
             app.allocated = app.allocated + request.resources
         app.submitted = min(app.submitted, request.created)
         app.allocations[request.key] = request
+        # Preemption looks for victims only on the nodes that are listed here.
         app.queue.hosts.setdefault(request.priority, set()).add(request.node)
         app.queue.backlog.update(app)
 
     def drop(self, app: Application, request: Request, ended: bool) -> None:
-        """Remove an allocation everywhere. A real pod that is parked behind it becomes pending again."""
+        """Remove an allocation everywhere. A real pod that is parked behind it becomes pending again.
+
+        With ``ended``, the application also stops counting as running for its user.
+        """
         self.unpark(app, request)
         self.drop_sums(app, request)
         self.drop_usage(app, request.resources, ended)
@@ -363,6 +381,7 @@ class PartitionState:
         self.take_off(request)
         app.queue.decrease(request.resources)
         if request.preempted:
+            # ``evict`` has counted it as being preempted from its queues, which is over once it is gone.
             app.queue.change_preempting(NOTHING - request.resources)
         self.epoch += 1
 
