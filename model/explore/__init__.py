@@ -1,19 +1,23 @@
 """Visits every reachable state of a machine, and finds shortest counterexamples. Start at `explorer`.
 
+A *machine* is a spec as data: variables, the actions that change them, and properties. A *cell* is one variable at one
+index, such as ``held[job1]``, and a state gives a value to each cell.
+
 A spec may have a hundred million states, which is too many for Python objects. So a state is packed into a few 64-bit
 words, and compiled code does the search. ``explore(machine)`` takes these steps, and returns a `Verdict`:
 
 1. `packing` gives each cell its bits: two jobs with ``held`` in ``range(3)`` take four.
 2. `codegen` compiles the actions and properties to a bytecode.
 3. `search` runs that breadth-first, with the native loops of `kernels`. `symmetry` can merge states that differ only in
-   the names of elements.
+   the names of elements, such as which job is job1.
 4. `liveness` and `possible` look for loops and dead ends in the `graph` of all states.
 5. `traces` recovers a run to each violation, and `coverage` finds what never happens.
 
 `walks` samples machines that are too large for this.
 
-States are compared in full, without fingerprints, so none is mistaken for another. Predecessors are not stored: a
-trace expands again the batches that found its states, and is then replayed in the interpreter.
+States are compared in full, without fingerprints, so none is mistaken for another. Predecessors are not stored. The
+search only notes which batch of states it was expanding when it found a state, and `traces` expands that batch again
+to find a predecessor. The run is then replayed in the reference interpreter, `model.semantics`.
 """
 
 from model.explore.explorer import Exploration, explore

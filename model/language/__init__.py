@@ -1,15 +1,17 @@
 """The spec language. Start at `machine`.
 
-A spec body runs once, on symbols, and leaves quantified data that engines unroll, print, mutate or export.
-`model.semantics` defines its meaning.
+A spec declares variables, actions and properties on a `Machine`. The Python function of an action or a property, its
+*body*, runs once, on symbols in place of values. It leaves expression trees, which the engines check, prove, print or
+export. `model.semantics` defines their meaning.
 
 The folders are layers, each of which imports only those before it: `python`, `terms`, `vocabulary`, `machine` with
 `data` and `slips`, `printing`, `storage`, and `variations` with `mutation`.
 
-Ordinary Python could silently mean something else: a loop over a sort would run once, and ``x is y`` cannot be
-overloaded. `sorts`, `refused`, `blocks`, `traps` and `checks` reject such code. They read bytecode because, unlike
-source text, it is also available under ``exec`` and for standard input. `bytecode` hides the differences between
-Python versions. `slips` finds code that is only probably a mistake.
+Ordinary Python could silently mean something else. A loop over a *sort* (a finite set, such as the jobs) runs only
+once, for a symbol, and ``x is y`` cannot be overloaded. The modules `sorts`, `refused`, `blocks`, `traps` and `checks`
+reject code that would go wrong. They read bytecode because, unlike source text, it is also available under ``exec``
+and for standard input. `bytecode` hides the differences between Python versions. `slips` finds code that is only
+probably a mistake.
 """
 
 from model.language.data.channels import Message, Order

@@ -5,6 +5,16 @@ states in the order found. So a *level*, the states at one distance from the sta
 A *batch* is the part of a level that is expanded before Python looks at the budgets again. An *event* is something that
 the spec watches for, such as the violation of an invariant; only its first occurrence is kept.
 
+To *expand* a state is to compute its successors, one for each enabled *instance*: an action with concrete arguments.
+The *kernels* are compiled loops that do so in *rounds*. In a round, each shard expands some states and puts their
+successors, as *records*, into a buffer for the shard that owns them. Then each shard inserts what it has received.
+Python and the kernels talk through arrays of integers: a ``block`` for each shard, and one array that all threads
+share. The constants ``c.NAME`` are positions in those arrays, and `context` describes each.
+
+`Growth` enlarges the tables within the budgets for states and memory. Its sizes are *final* once a budget prevents
+that: new states that do not fit are then *dropped*, and the search still expands those that it has. It is *tight* while
+the next round could use up the state budget.
+
 Predecessors are not stored: a trace expands again the batch during which a state was found. The states and their order
 do not depend on the number of threads, unless time or memory runs out.
 """
@@ -39,10 +49,11 @@ _STATES_FOR_THREADS = 1 << 11
 _ROOM = 1 << 10
 """The states that a buffer between two shards holds at first."""
 _LARGE_LEVEL = 1 << 17
+"""The number of states in a level from which the buffers are enlarged."""
 _BUFFER_WORDS = 3 << 12
 """The size of the buffers after a `_LARGE_LEVEL`: threads meet less often, and a round still fits the cache."""
 _FIRST_BITS = 13
-"""The first hash table has more slots than one round usually fills."""
+"""log2 of the size of the first hash table, which has more slots than one round usually fills."""
 _LEVELS = 1 << 10
 """The most small levels that a kernel expands in one call. A long chain of states would otherwise be slow."""
 _PROGRESS_SECONDS = 0.1
@@ -64,7 +75,10 @@ class Found:
 
 @dataclass(frozen=True, slots=True)
 class Occurrence:
-    """The first occurrence of an event: in ``state``, or in the step of ``instance`` from it."""
+    """The first occurrence of an event: in ``state``, or in the step of ``instance`` from it.
+
+    ``instance`` is None for an event of the state itself.
+    """
 
     state: Found
     instance: int | None
@@ -89,9 +103,12 @@ class Keeper(Protocol):
 class Search:
     """One breadth-first search. After `run`, it is ``complete`` or ``budget`` names the budget that ran out.
 
-    ``first`` maps each event to its first occurrence. ``starts[d]`` has each shard's first state of depth d. Batch i
-    began to expand at ``parents[i]`` and to add states at ``children[i]``. With ``edges``, the search records the state
-    graph while memory allows: see `take_edges`.
+    ``program`` is the spec with its packed state layout, and ``native`` is its compiled code. ``spill`` moves old
+    states to disk. With ``edges``, the search records the state graph while memory allows: see `take_edges`.
+
+    ``first`` maps the number of each event to its first occurrence. ``starts``, ``parents`` and ``children`` have rows
+    with one state number per shard. ``starts[d]`` has each shard's first state of depth d. Batch i began to expand at
+    ``parents[i]`` and to add states at ``children[i]``.
 
     ``stop`` and the time limit are checked between batches. A batch has up to 131,072 states and takes milliseconds, or
     tenths of a second if states have many successors.
@@ -124,8 +141,10 @@ class Search:
         self.starts: Final = Rows(native.shards)
         self.starts.append((0,) * native.shards)
         self.budget: str | None = None
+        """Why the search is incomplete, as a message. None while nothing has cut it short."""
         self.seconds = 0.0
         self.resumed = False
+        """Whether the states so far were loaded from a checkpoint."""
         self._has_saved_before_loss = False
         self._stop = stop
         self._saving = saving
@@ -133,7 +152,9 @@ class Search:
         self._threads = min(threads, native.shards)
         arrangements = 1 if program.canonical is None else 1 + len(program.canonical.moves)
         self._chunk: Final = max(native.shards, _BATCH_STATES // arrangements)
+        """The usual number of states in a batch."""
         self._alone: Final = _STATES_FOR_THREADS // arrangements
+        """A batch with fewer states runs on one thread."""
         self._blocks = np.array([shard.block.address for shard in self.shards], np.int64)
         self._shared = np.zeros(c.STATUS + c.STATUS_STRIDE * self._threads, np.int64)
         self._shared[c.NAP], self._shared[c.PROGRAM] = nap_address(), native.program_address
@@ -149,7 +170,7 @@ class Search:
         )
         self._edges = Recording(program, self.shards, self.growth, wanted=edges)
         for shard in self.shards:
-            shard.block.words[c.MOVES_ONLY] = 1
+            shard.block.words[c.MOVES_ONLY] = 1  # a step that changes nothing finds no new state
 
     # ---- results
 
@@ -240,9 +261,9 @@ class Search:
 
     def parents_of(self, state: Found) -> list[range]:
         """A range in each shard. Together they contain a shortest-path predecessor of the non-initial ``state``."""
-        mark = self.children.last_at_most(state.shard, state.number)
+        mark = self.children.last_at_most(state.shard, state.number)  # the batch that found it
         ends = self.parents[mark + 1] if mark + 1 < len(self.parents) else self.expanded
-        # A batch may cover several levels.
+        # A batch may cover several levels, so keep only its part in the level before that of the state.
         depth = self.depth_of(state)
         nearer = zip(self.parents[mark], ends, self.starts[depth - 1], self.starts[depth], strict=True)
         return [range(max(first, low), min(last, high)) for first, last, low, high in nearer]
@@ -288,12 +309,12 @@ class Search:
                 self._find_initial()
             self._enlarge_buffers(max(np.diff([sum(row) for row in self.starts]), default=0))
             while self.budget is None and self.expanded != self.counts:
-                if self.expanded == self.starts[-1]:
+                if self.expanded == self.starts[-1]:  # the level is done, so the next one is complete
                     self.starts.append(self.counts)
                     self._enlarge_buffers(self.count - sum(self.expanded))
                 self._advance(helpers)
             if self.budget is None and self.growth.dropped:
-                self.budget = self.growth.words
+                self.budget = self.growth.words  # the message that names the budget
             if self._saving is not None and self.budget is not None:
                 self._saving.at_end(self, self.budget == INTERRUPTED)
         finally:
@@ -303,6 +324,7 @@ class Search:
         self._report_progress(last=True)
 
     def _find_initial(self) -> None:
+        """Insert the initial states. The buffers of the first shard carry them to the shards that own them."""
         kernels, first = self.native.kernels, self.shards[0].block
         batches = initial_batches(self.program, self.native, int(first.words[c.ROOM]))
         for i, batch in enumerate(batches):
@@ -321,26 +343,31 @@ class Search:
             self._lost = -1
 
     def _enlarge_buffers(self, level: int) -> None:
-        """Buffer size affects the order of states, so it must depend only on the size of the largest ``level``."""
+        """Enlarge the buffers if ``level``, the number of states in a level, is large.
+
+        Buffer size affects the order of states, so it must depend only on the size of the largest level so far.
+        """
         first = self.shards[0].block
         room = _BUFFER_WORDS // first.record_words
         if level >= _LARGE_LEVEL and room > first.words[c.ROOM] and not self.growth.final:
             self.growth.enlarge_buffers(room)
 
     def _advance(self, helpers: ThreadPoolExecutor | None) -> None:
-        """Expand one batch, and grow the tables if needed."""
+        """Expand one batch, and grow the tables if needed. ``helpers`` are the other threads, if there are any."""
         self.parents.append(self.expanded)
         self.children.append(self.counts)
-        self.growth.marks = 2 * self.parents.nbytes + self.starts.nbytes
+        self.growth.marks = 2 * self.parents.nbytes + self.starts.nbytes  # these rows count as memory too
         if self.growth.final:
             self.growth.update()
         ends = batch_ends(self.starts[-2], self.starts[-1], self.parents[-1], self._chunk)
         for shard, end in zip(self.shards, ends, strict=True):
             shard.block.words[c.END] = end
+        # A search that has dropped a state cannot be resumed, so this is the last chance for a checkpoint.
         may_drop_states = self.growth.final or self.growth.tight
         if self._saving is not None and may_drop_states and not self._has_saved_before_loss:
             self._has_saved_before_loss = True
             self._saving.before_losing(self)
+        # Edges are of use only if all are recorded. A checkpoint has none, and `_run_exactly` records none.
         if self.resumed or self.growth.tight or not self._edges.fits:
             self._edges.drop()
         must_grow = self._run_exactly() if self.growth.tight else self._run_threads(helpers)
@@ -349,7 +376,7 @@ class Search:
         self._read_logs(shard.block for shard in self.shards)
         more = self.expanded != self.counts
         if self.limits.stop_at_first and any(self.program.events[e].is_violation for e in self.first):
-            if more or self.growth.dropped:
+            if more or self.growth.dropped:  # otherwise the search is complete anyway
                 self.budget = FIRST_VIOLATION
         elif self.limits.until is not None and any(
             self.program.events[e].kind is self.limits.until for e in self.first
@@ -371,6 +398,9 @@ class Search:
         single = helpers is None and not self.limits.stop_at_first and self.limits.until is None
         shared = self._shared
         shared[c.ARRIVED] = shared[c.LEVEL_COUNT] = 0
+        # To spare calls from Python, a lone thread may go on to the next levels once its batch has ended this one.
+        # It begins at most LEVEL_MOST of them, and none that would bring the expanded states to STOP or that has
+        # more than EACH states in a shard. It notes their starts in ``_levels``.
         deepen = (single or small) and tuple(ends) == self.starts[-1] and not self.growth.final
         shared[c.LEVEL_MOST] = _LEVELS if deepen else 0
         shared[c.STOP] = expanded + (self._chunk if single else self._alone)
@@ -380,6 +410,7 @@ class Search:
         run, blocks = self.native.kernels.run, self._blocks.ctypes.data
 
         def part(me: int) -> int:
+            """Run thread number ``me`` on its share of the shards. The last thread also takes the remainder."""
             last = len(self.shards) if me == threads - 1 else (me + 1) * share
             try:
                 return run(blocks, me * share, last, shared.ctypes.data, threads, me, self.native.workspace)
@@ -402,7 +433,10 @@ class Search:
         return bool(answer)
 
     def _run_exactly(self) -> bool:
-        """Run one round shard by shard, so that the state budget is met exactly."""
+        """Run one round shard by shard, so that the state budget is met exactly.
+
+        Returns False, for no shard must grow: `prepare` makes room before each insertion.
+        """
         for shard in self.shards:
             words, first = shard.block.words, shard.expanded
             last = min(int(words[c.END]), first + c.ROWS)
@@ -421,7 +455,10 @@ class Search:
         return False
 
     def find_events_again(self) -> None:
-        """Replace the first occurrences by those that today's program has in the expanded states."""
+        """Compute the first occurrences anew, by expanding all expanded states again.
+
+        A checkpoint of an earlier release may number its events or instances differently from ``program``.
+        """
         self.first.clear()
         blocks = self.scratch()
         for shard, block in zip(self.shards, blocks, strict=True):
@@ -436,6 +473,7 @@ class Search:
         """Collect the events that the kernels logged, keeping the occurrence nearest to an initial state."""
         for number, block in enumerate(blocks):
             words = block.words
+            # Events are kept in a bit set. An entry names one 64-bit word of it, and the bits that were newly set.
             for word, bits, state, instance in block.log[: words[c.LOG_COUNT]].tolist():
                 found = Occurrence(Found(number, state), instance if instance >= 0 else None)
                 for bit in range(64):
@@ -446,6 +484,7 @@ class Search:
             words[c.LOG_COUNT] = 0
 
     def _check_time(self, more: bool) -> None:
+        """End the search if time is up or ``stop`` asks for it, but only if there is ``more`` to do."""
         limit = self.limits.seconds
         spent = self.limits.spent + time.perf_counter() - self._started
         if more and limit is not None and self.budget is None and spent > limit:

@@ -14,6 +14,14 @@ Each variable, class and symbol gets a Python name that nothing else has (`_fres
 *handle*. All writes of a step read the state before it, but the language refuses a read that stands after a write of
 the same variable. Such a read is *hoisted*: it is printed earlier, as ``before = ...``.
 
+A *symbol* stands for an action's parameter, a ``choose`` or a loop variable, and its ``uid`` identifies it. An `Update`
+is one write, and its ``binders`` are the symbols of the plain ``for`` loops around it. A *stage* is a part of an action
+that sees the writes before it: an ``in_order`` loop, which runs in *passes*, or what follows a loop or ``then()``. A
+write before all of these has the stage None. A `Definition` is an expression that is stored once, as by ``let``, and a
+`Let` uses it. Expressions are keyed by ``id``, because their ``==`` builds an expression.
+
+Besides `describe`, `describe_parts` prints each part alone, so that a proof can compare machines of different sizes.
+
 Local variables, nested loops and guards that follow writes are printed in full, but not as source that runs.
 """
 
@@ -42,7 +50,8 @@ Names = dict[int, str]
 """The Python names in scope: of symbols by uid, and of hoisted reads by ``id``."""
 
 _INDENT = "    "
-# The words of the first release. Digests hash the text that avoids them as names, so this list must not change.
+# The names that `model.language` exported in the first release. A printed variable or class is renamed to avoid them,
+# so a change of this list would change digests.
 _WORDS = (
     "Action", "After", "Cell", "Const", "Delivery", "Expr", "Fairness", "Guard", "Ite", "Location", "Lookup",
     "Machine", "Message", "Op", "Operand", "Order", "Property", "PropertyKind", "Quantified", "Read", "Record",
@@ -55,7 +64,8 @@ _WORDS = (
 
 def describe(machine: Machine, docs: Mapping[str, str] | None = None) -> str:
     """``machine`` as the source of a module with one spec function. ``docs`` replaces all docstrings, by name."""
-    # Stored digests have each argmin written out. That is slow, and none of them is of a spec with local variables.
+    # An encoding is a definition that the language has made itself, as for argmin. Stored digests have each one written
+    # out. That is slow, so it is skipped for a spec with local variables, of which no such digest was stored.
     if not any(update.variable.is_local for action in machine.actions for update in action.updates):
         machine = inlined(machine, lambda definition: definition.is_encoding)
     return "\n".join(_Writer(machine, docs).module()) + "\n"
@@ -96,12 +106,15 @@ class _Writer:
     def __init__(self, machine: Machine, docs: Mapping[str, str] | None = None) -> None:
         self.machine = machine
         self.docs = docs
+        """The docstrings to print, by name. None stands for the machine's own."""
         self.all_actions = machine.actions
-        """Those that ``progress(but=...)`` refers to, even if ``machine`` has only some of them."""
+        """The actions from which ``progress(but=...)`` is printed. `describe_parts` sets those of the whole machine."""
         self.words = (*_WORDS, "in_order") if any(action.is_staged for action in machine.actions) else _WORDS
+        """The names that the printed text may import."""
         expressions = list(self._expressions())
         parts = list(walk(*expressions)) if expressions else []
         self.enums = self._enums(parts)
+        # Actions and properties keep their names. Classes and handles must avoid those, and the names of symbols.
         taken = {*self.words, "Enum", "Machine", "m", *keyword.kwlist}
         taken |= {action.name for action in machine.actions}
         taken |= {claim.name for claim in self._properties()}
@@ -172,6 +185,7 @@ class _Writer:
         """Yield the sorts, the constants and the variables."""
         for sort, declared in self.machine.sorts.items():
             default = tuple(f"{sort.__name__.lower()}{i + 1}" for i in range(declared.size))
+            # A size is enough only if the printed class gives the same default names, such as job1 and job2.
             plain = declared.names == default and self.classes[sort] == sort.__name__
             size = str(declared.size) if plain else f"names={list(declared.names)!r}"
             flags = ", symmetric=True" if declared.symmetric else ""
@@ -239,7 +253,12 @@ class _Writer:
         yield from self.stages(action.updates, names)
 
     def stages(self, writes: tuple[Update, ...], names: Names) -> Iterator[str]:
-        """Yield the writes by *stage*: a part of a body, such as an ``in_order`` loop, that sees earlier writes."""
+        """Yield the writes, one stage after the other.
+
+        ``stage.symbols`` are the variables of the ``in_order`` loops around a stage. Loops are never printed nested:
+        each stage gets one loop over all its symbols, and a comment names those that it shares with the stage before.
+        If the order of a loop depends on the state, a *pick* says which element has the turn. That is a comment too.
+        """
         follows_loop = False
         outer_uids: set[int] = set()  # of the loop variables of the stage before
         for stage, group in itertools.groupby(writes, lambda update: update.stage):
@@ -260,7 +279,8 @@ class _Writer:
                 targets = [inner[symbol.uid] for symbol in symbols]
                 domains = [self.domain(symbol.domain) for symbol in symbols]
                 yield f"for {', '.join(targets)} in in_order({', '.join(domains)}):"
-            elif stage is not None and not follows_loop:  # the loop before it has no writes
+            elif stage is not None and not follows_loop:
+                # No printed loop separates this stage from the one before, so an empty loop does.
                 yield from ("for _ in in_order(range(1)):", f"{_INDENT}pass")
             follows_loop = bool(symbols)
             lines = self.updates(updates, _reads_to_hoist(updates), 0, inner)
@@ -275,13 +295,17 @@ class _Writer:
     ) -> Iterator[str]:
         """Yield the writes that share their first ``depth`` loops.
 
-        Each read in ``to_hoist`` is printed at the start of the innermost loop that binds one of its symbols.
+        ``to_hoist`` has the reads to hoist, by the ``id`` of their write. Each is printed at the start of the innermost
+        loop that binds one of its symbols.
         """
-        bound = {symbol.uid for update in updates for symbol in update.binders[depth:]}
+        bound = {
+            symbol.uid for update in updates for symbol in update.binders[depth:]
+        }  # by loops that are not open yet
         for update in updates:
             for expr in to_hoist[id(update)]:
                 if id(expr) not in names and not any(symbol.uid in bound for symbol in free_symbols(expr)):
                     name = _fresh("before", {*self.taken, *names.values()})
+                    # For a variable without indices, ``before = x`` would only be another name for x.
                     now = ".now" if isinstance(expr, Read) and not expr.indices else ""
                     yield f"{name} = {self.bare(expr, names)}{now}"
                     names = {**names, id(expr): name}
@@ -335,16 +359,17 @@ class _Writer:
 
     def _returned(self, claim: Property, names: Names) -> tuple[str, Sequence[str]]:
         """The type of what the function of ``claim`` returns, and its parts."""
-        if claim.counted:
+        if claim.counted:  # a ``finitely_often`` that returns actions; these are their names
             return "object", claim.counted
         if claim.kind is PropertyKind.FINITELY_OFTEN:
             return "Expr | bool", [self.bare(claim.event, names)]
-        if claim.trigger is None:
+        if claim.trigger is None:  # of the remaining kinds, only ``leads_to`` has one, and returns a pair
             return "Expr | bool", [self.bare(claim.condition, names)]
         return "tuple[Expr | bool, Expr | bool]", [self.bare(claim.trigger, names), self.bare(claim.condition, names)]
 
     def fairness(self, fairness: Fairness) -> str:
         """A liveness property's fairness, as source."""
+        # ``m.progress(but=...)`` stores the actions that it covers, but is written with those that it leaves out.
         if not fairness.progress:
             return str(fairness)
         others = [action.name for action in self.all_actions if not any(action is fair for fair in fairness.actions)]
@@ -365,7 +390,7 @@ class _Writer:
 
     def expression(self, expr: Expr, names: Names) -> str:
         """``expr`` as source; every operator in parentheses."""
-        if id(expr) in names:
+        if id(expr) in names:  # a hoisted read
             return names[id(expr)]
         match expr:
             case Const(value=value):
@@ -398,6 +423,7 @@ class _Writer:
         return ", ".join(self.bare(argument, names) for argument in arguments)
 
     def _handle(self, array: VariableBase | Table[Any]) -> str:
+        """Return the Python name of ``array``. A variable that is local to an action gets one at its first use."""
         if id(array) not in self.handles:
             self.handles[id(array)] = _fresh(f"local_{array.name}", self.taken)
         return self.handles[id(array)]
@@ -419,7 +445,11 @@ class _Writer:
         return self._handle(array) + (f"[{inside}]" if indices else "")
 
     def _quantified(self, expr: Quantified, names: Names) -> str:
-        """Print a quantifier. One over a choice, as inside ``enabled``, has no sort, so it becomes a chain of ``|``."""
+        """Print a quantifier as a generator over its sorts.
+
+        ``enabled(action)`` also asks whether any value of the action's ``choose`` fits. Such a symbol may range over
+        numbers, booleans or an enum, and not over a sort. Its values are then written out, and joined by ``|``.
+        """
         plain = next((symbol for symbol in expr.symbols if not isinstance(symbol, Sort)), None)
         if plain is not None:
             rest = tuple(symbol for symbol in expr.symbols if symbol is not plain)

@@ -9,7 +9,12 @@ Engines walk these classes and no others: ``Const Symbol Read Lookup Op Ite Quan
 them build checked nodes, and raise SpecError with the user's line.
 
 An expression has a type (`types`) but no truth value, so ``if held[j] > 0:`` is an error (`refused`). The *raw* form of
-a value is the integer that engines use for it.
+a value is the integer that engines use for it. A *sort* is a finite set, such as the jobs, and a *cell* is one variable
+at one index.
+
+The function of an action or a property, its *body*, runs once, on symbols. So the text of a symbol is the same for all
+values, and ``refuse_text`` raises if a body uses it for more than a message. An ``in_order`` loop or ``then()`` divides
+an action into *stages*, each of which sees the writes before it. A *variation* is a changed copy of a spec.
 """
 
 from __future__ import annotations
@@ -39,7 +44,10 @@ Operand: TypeAlias = "Expr | int | bool | enum.Enum"
 
 
 class Expr(NoPythonValue):
-    """Base of all expressions. ``at`` is the user's line that built it, and ``origin`` the call."""
+    """Base of all expressions. ``at`` is the user's line that built it.
+
+    ``origin`` is the operator or call on that line, or None. Listings and the checks for lost expressions use it.
+    """
 
     __slots__ = ("at", "origin", "stage", "stands_for", "type")
 
@@ -47,7 +55,7 @@ class Expr(NoPythonValue):
     at: Location
     origin: Site | None
     stage: Stage | None
-    """The part of an action, such as an ``in_order`` loop, that built it and whose state it reads; see `carrying`."""
+    """The stage that built it and whose state it reads; see `carrying`. None if it was built outside all bodies."""
     stands_for: Enabled | None
     """The call of ``enabled`` or ``any_enabled`` whose result this is, so that a variation can build it again."""
 
@@ -55,12 +63,13 @@ class Expr(NoPythonValue):
         self.type = type_
         site = note_built(self)
         self.origin = site
+        # STANDING is set while the language builds expressions on behalf of some line of the spec.
         self.at = where() if site is None else STANDING.get() or site.at  # the site has searched the stack already
         self.stage = STAGE.get()
         self.stands_for = None
 
     def operand(self) -> Expr:
-        """The expression to use where this one is an operand (scalars note the read here)."""
+        """The expression to use where this one is an operand. A variable without indices returns a `Read` of itself."""
         return self
 
     __hash__ = NoPythonValue.__hash__  # a class with __eq__ would have none
@@ -104,6 +113,7 @@ class Expr(NoPythonValue):
     def __ge__(self, other: Operand) -> Expr:
         return NotImplemented if _is_share(other) else compare(">=", self, other)
 
+    # An element that may be none, as in ``job == holder``, builds the comparison itself.
     def __eq__(self, other: object) -> Expr:  # type: ignore[override]
         if isinstance(other, NoPythonValue) and other._compares_with_symbols:
             return NotImplemented
@@ -209,6 +219,7 @@ class Read(Expr):
         refuse_text(self.variable.name)
         return self.variable.name + (f"[{', '.join(map(repr, self.indices))}]" if self.indices else "")
 
+    # Python runs ``x[j] += 1`` as a read, this method and an assignment. The `Addition` tells the assignment to add.
     def __iadd__(self, amount: Operand) -> Any:
         from model.language.terms.variables import Addition
 
@@ -307,7 +318,11 @@ class After(Expr):
 class Let(Expr):
     """A use of a shared expression: the value of ``definition`` for ``arguments``, which are symbols.
 
-    It keeps the tree small where a large expression is used many times. ``expand`` may give the written-out form.
+    It keeps the tree small where a large expression is used many times. The user makes one with ``let``. The
+    language also makes some, as for ``argmin``, and their definition is an *encoding*. A definition with a ``stage`` is
+    a guard that follows writes, and reads the state after them.
+
+    ``expand``, if given, computes `body` in place of the usual substitution of the arguments.
     """
 
     __slots__ = ("_body", "_expand", "arguments", "definition")
@@ -357,7 +372,11 @@ class Let(Expr):
 
 
 def read_here(expr: Expr) -> Expr:
-    """Return ``expr`` as a value of the open stage. One from outside all bodies is otherwise read where it is used."""
+    """Tie ``expr`` to the state of the stage that is being recorded.
+
+    An expression that was built outside all bodies has no stage, so it would read the state of whichever stage uses it.
+    Constants and symbols read no state.
+    """
     if expr.stage is not None or STAGE.get() is None or isinstance(expr, Const | Symbol):
         return expr
     other = copy.copy(expr)
@@ -369,7 +388,7 @@ def lift(value: object) -> Expr:
     """``value`` as an expression. Raises SpecError for other types, such as floats and strings."""
     if isinstance(value, Expr):
         return value.operand()
-    if type(value) is Open:  # a parameter that stands for a range of values
+    if type(value) is Open:  # a parameter of the spec that a proof leaves without a value
         return value.expression()
     if isinstance(value, (bool, int, enum.Enum)):
         return Const(value)
@@ -401,6 +420,7 @@ def arithmetic(op: str, left: object, right: object) -> Expr:
 
 def divide(op: str, left: object, right: object) -> Expr:
     """Floor division or remainder by a positive constant."""
+    # ``within`` tests ``1 <= right`` in a way that a proof for any size or value can follow.
     if not isinstance(right, int) or isinstance(right, bool) or not within([right], 1, right):
         raise SpecError(f"'{op}' divides by a positive constant, found {right!r}", where())
     return Op(op, INT, integer(left, f"'{op}'"), lift(right))

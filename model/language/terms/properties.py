@@ -3,6 +3,9 @@
 ``all_(implies(runs[j], held[j] == size) for j in Job)`` holds in a spec in which no job ever runs, but says nothing
 there: it is *vacuous*. So a property also has its *premises*, here ``any_(runs[j] for j in Job)``, and a search must
 reach each of them. `premises` derives them from the condition.
+
+A *sort*, such as ``Job``, is a finite set. A *variation* is a changed copy of a spec. A *liveness* property says what
+must happen in the end, in each run that is *fair*: one that does not neglect the actions in its ``fairness`` forever.
 """
 
 from __future__ import annotations
@@ -27,7 +30,7 @@ NO_FAULT = BUILT_IN[1:]
 """A step that violates one of these has no successor, so other properties do not cover what would follow."""
 
 DOES_NOT_APPLY = "no case with these parameters"
-"""The note on a property that need not apply, and whose premise is never true."""
+"""The note on a property that HOLDS although a premise is never true, because its ``must_apply`` is False."""
 
 
 class PropertyKind(enum.Enum):
@@ -58,9 +61,15 @@ class PropertyKind(enum.Enum):
 class Property:
     """A named claim. It is vacuous unless each of ``premises`` holds somewhere.
 
-    For a liveness property, ``condition`` must eventually hold in every fair run, or after each ``trigger``, for all
-    values of ``parameters``. For `finitely_often` it must hold from some point on, and no ``counted`` action be taken.
-    The ``trigger`` is then the event, or that a counted action is enabled.
+    Only a liveness property has ``parameters``, ``trigger`` and ``fairness``. It claims this of every fair run, for all
+    values of its parameters:
+
+    - `eventually`: ``condition`` holds at some point. ``trigger`` is None.
+    - `leads_to`: whenever ``trigger`` holds, ``condition`` holds then or later.
+    - `finitely_often` of a condition: ``trigger`` is what must stop, and ``condition``, its negation, holds from some
+      point on.
+    - `finitely_often` of actions: from some point on, no ``counted`` action is taken. ``trigger`` says that one of them
+      is enabled, and ``condition`` is true.
     """
 
     name: str
@@ -73,19 +82,22 @@ class Property:
     trigger: Expr | None = None
     fairness: tuple[Fairness, ...] = ()
     is_generated: bool = False
-    """Whether the language added it, to check that an index is never none."""
+    """Whether the language added it, to check that ``holder`` is not none where a spec reads ``x[holder]``."""
     is_auxiliary: bool = False
     """Whether it is only a lemma for proofs; see `Machine.auxiliary`."""
     is_intended: bool = False
-    """Whether its author accepts that it may check nothing; see `marks`."""
+    """Whether its author accepts that it may check nothing, by the comment ``# intended``; see `marks`."""
     must_apply: bool = True
-    """Whether it is VACUOUS if a premise is never true. Otherwise it HOLDS, with that note."""
+    """Whether it is VACUOUS if a premise is never true. Otherwise it HOLDS, with the note `DOES_NOT_APPLY`."""
     rerun: Rerun[Property] | None = field(default=None, repr=False)
-    """Records it again; see `rerunning`."""
+    """Runs its Python function again, for a variation that replaces a helper or widens an enum; see `rerunning`."""
     is_weakened: bool = field(default=False, kw_only=True)
     """Whether a variation has given it an exception, which ``doc`` does not mention."""
     rank: tuple[Expr, ...] = field(default=(), kw_only=True)
-    """For a liveness property, the numbers that its author expects to fall. Only a hint, so no digest includes it."""
+    """For a liveness property, numbers that its author expects each step to lower.
+
+    They are only a hint for a proof, so the hash that identifies a machine in stored files leaves them out.
+    """
     counted: tuple[str, ...] = field(default=(), kw_only=True)
     """The names of the actions that `finitely_often` is about, if it is not about states."""
 
@@ -99,7 +111,10 @@ class Property:
 
 
 class AllCases(Op):
-    """``all_`` over Python values: the conjunction of two or more ``cases``."""
+    """``all_`` over Python values: the conjunction of two or more ``cases``.
+
+    Engines see an ordinary ``&``. The class exists so that `premises` can treat the cases like those of a quantifier.
+    """
 
     __slots__ = ("cases",)
 
@@ -113,10 +128,15 @@ def _has_implication(expr: Expr) -> bool:
 
 
 def premises(expr: Expr) -> tuple[Expr, ...]:
-    """The premises of the implications that ``expr`` is made of, each closed under its quantifiers."""
+    """The premises of the implications that ``expr`` is made of, each closed under its quantifiers.
+
+    A premise under ``all_`` has to hold for some value only, so it gets an ``any_``. In ``implies(a, implies(b, c))``,
+    the premises are ``a`` and ``a & b``. An implication under any other operator, such as ``|`` or ``~``, gives none.
+    """
     match expr:
         case AllCases(cases=cases):
-            # As over a sort, a premise has to be reachable for some value, not for each.
+            # As over a sort, a premise has to be reachable for some value, not for each. So the first premises of all
+            # cases are joined by "or", and likewise the second ones, and so on.
             columns = itertools.zip_longest(*map(premises, cases))
             return tuple(disjunction([premise for premise in column if premise is not None]) for column in columns)
         case Op(op="=>", args=(premise, conclusion)):
@@ -125,6 +145,7 @@ def premises(expr: Expr) -> tuple[Expr, ...]:
             return premises(left) + premises(right)
         case Quantified(kind="all", symbols=symbols, body=body):
             return tuple(Quantified("any", symbols, premise) for premise in premises(body))
+        # Look into a shared expression, unless it has a stage: then it reads the state after some writes.
         case Let(definition=definition) if definition.stage is None and _has_implication(expr):
             return premises(expr.body)
         case _:

@@ -3,8 +3,10 @@
     new = gangproof.vary("reservation")
     new.drop_guard("admit", "one_at_a_time")
 
-It must be the machine that the same edit of the source would give, or else an error. Start at `variation`. A guard or
-a write is edited in the machine's data, and `guards` finds it by its name or text. A replaced helper or a wider enum
-needs the Python code again: `rerunning` reads the affected bodies once more, and `missed` refuses the change if the
-spec has also used the old helper or enum outside them.
+The result must be the machine that the same edit of the source would give, or else an error. Start at `variation`.
+
+A machine holds the guards and writes of its actions as data, so they are edited there. `guards` finds a guard by its
+name or text. A *helper* is a Python function that actions and properties call. To replace one, or to add members to an
+enum, needs the Python code again: `rerunning` runs the functions of the affected actions and properties once more.
+`missed` refuses the change if the spec has also used the old helper or enum outside these functions.
 """
