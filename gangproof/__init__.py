@@ -17,14 +17,21 @@ from gangproof.runtime.shadowing import explain_shadowing
 
 __version__ = "0.12.0"
 
+# An import hook lets a user's own `model`, `reference` or `specs` stand beside our package of the same name.
 _shared_names.install()
-_cells.current_notebook()  # a cell may define helpers before anything else is imported
+# In a notebook, this begins to follow the cells. A cell may define helpers before anything else is imported.
+_cells.current_notebook()
 
 _load, __dir__, __all__ = lazy_loader.attach_stub(__name__, __file__)
 
 
 @explain_shadowing()
 def __getattr__(name: str) -> object:
+    """Import a public name on first use.
+
+    Two failures get a clearer error: a user's module hides one of our packages, or Windows lacks a part of the standard
+    library that we need.
+    """
     if name not in __all__:
         functions = ", ".join(filter(str.islower, __all__))
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}; it has {functions}")

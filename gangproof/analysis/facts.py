@@ -8,7 +8,15 @@ Every question of a review needs the same groundwork, so `Facts` computes each p
 - The present is the state after all that the scheduler and the controllers do before any work ends, in the likeliest
   order of events. For example, a waiting gang evicts a pod, the pod's replacement waits, and nothing else changes.
 
-`Analysis` adds the searches.
+The subclass `Analysis` adds the searches. These words are used below:
+
+- A *gang* is a group of pods that must start together. A *workload* has one or more gangs. It is a *service* if it
+  never ends. A gang's ``left`` is what it still asks the scheduler for.
+- A *cycle* is one run of the scheduler. A state is *idle* if the scheduler has nothing to do in it.
+- *Admission* is the step in which a scheduler such as Kueue gives a gang quota, before its pods get nodes.
+- A *race* is a named way in which the scheduler's result depends on timing or chance.
+- The *profile* has the code that is specific to one scheduling system, such as its rules.
+- ``cluster.release`` is the version of the scheduler that the cluster runs. It is empty if the input does not show it.
 """
 
 # float: seconds only
@@ -88,7 +96,11 @@ _UNSETTLED: Final = Caveat.of(
 
 
 class Facts:
-    """``known`` is the policy's result on the cluster, if the caller has it."""
+    """The groundwork for ``cluster`` under ``policy``.
+
+    ``known`` is the policy's result on the cluster, if the caller has it. A policy with ``options`` gets the empty
+    profile, which has no rules and so no proofs.
+    """
 
     def __init__(
         self, cluster: Cluster, policy: str, options: Mapping[str, object] | None = None, known: PolicyRun | None = None
@@ -132,10 +144,14 @@ class Facts:
 
     @cached_property
     def _leaks(self) -> tuple[Caveat, ...]:
+        """The doubts about gangs that a leftover PodGroup without pods may keep from being admitted."""
         return tuple(leak_caveats(self.model, self._counting))
 
     def _counting(self) -> Prover | None:
-        """Return proofs that never run the scheduler, and so need no time limit."""
+        """Return a prover that only counts room and quota, or None if no proof covers the scheduler.
+
+        It never runs the scheduler, and so needs no time limit. It takes no gang to be known to start alone.
+        """
         if not (self.profile.rules and self.has_known_races):
             return None
         return Prover(self.model, self.rules_for(at_worst(self.model)), self.profile.counting, lambda _: False)
@@ -146,6 +162,7 @@ class Facts:
 
     @cached_property
     def _installation_caveats(self) -> tuple[Caveat, ...]:
+        """What the scheduler as it is installed in this cluster may do, and the model does not."""
         return installation_caveats(self.cluster, self.policy, lambda: self.first_cycle)
 
     @property
@@ -183,11 +200,13 @@ class Facts:
 
     @cached_property
     def _expected(self) -> tuple[Caveat, ...]:
+        """The doubts about gangs that may lose room to pods which do not exist yet, but may come at any time."""
         return tuple(expected_caveats(self)) if self.cluster.expected else ()
 
     def contradictions(self, budget: Budget) -> tuple[Caveat, ...]:
         """Return the starts and evictions that the snapshot contradicts. From now on, ``support`` allows for them."""
 
+        # The gangs that the model admits before any work ends, except those that are evicted again and again.
         def starting() -> set[str]:
             present = self.present()
             return {name for name, gang in present.gangs.items() if gang.was_admitted} - present.looping
@@ -228,8 +247,12 @@ class Facts:
 
     @cached_property
     def _prover(self) -> Prover | None:
+        """The proofs under ``rules``, or None without rules. They spend ``self.budget``, which `prover` sets."""
+
         @functools.cache
         def starts_alone(name: str) -> bool:
+            # A proof must not count on the end of unsure work, or of a stage (pods that later ones wait for) that may
+            # never complete.
             if self._unsure or self.model.workloads[self.model.initial.gangs[name].workload].has_stages:
                 return self._run_alone(name, self.budget, self._unsure, only_certain=True).has_started(name)
             return self.alone(name, self.budget).has_started(name)
@@ -244,7 +267,11 @@ class Facts:
     def may_wait(
         self, budget: Budget, *, blocked: Collection[str] = (), solve: Collection[str] = ()
     ) -> Mapping[str, str]:
-        """Return the gangs that are not proved to start, each with the reason. The ``blocked`` ones may never start."""
+        """Return the gangs that are not proved to start, each with the reason.
+
+        The ``blocked`` ones may never start, for reasons outside the model. The proof by counting comes first. The
+        solver runs only if that leaves a gang of ``solve`` unproved.
+        """
         prover = self.prover(budget)
         if prover:
             unproved = prover.may_wait(budget, blocked=blocked, solve=solve)
@@ -258,7 +285,10 @@ class Facts:
     def starts_provided(
         self, budget: Budget, names: Collection[str], blocked: Collection[str] = ()
     ) -> dict[str, tuple[Condition, ...]]:
-        """Return those of the gangs that are proved to start under conditions on evictions, each with those."""
+        """Return each of ``names`` that is proved to start under conditions, with those conditions.
+
+        They are about evictions: for example, that there are only finitely many.
+        """
         if not (self.rules and self.has_known_races):
             return {}
         conditions = self.rules.eviction_conditions()
@@ -280,15 +310,19 @@ class Facts:
 
     def is_uncontended(self, gang: str) -> bool:
         """Return whether a gang that starts at once in the likeliest run is proved to do so in every run."""
+        # The gang must not have to compete for resources, nor depend on the order in which victims stop.
         if not (self.rules and self.has_known_races) or self.cluster.resource_quotas or gang in self.rules.contended:
             return False
         if gang in self.victim_races:
             return False
+        # What remains is a race for admission. There is none if this gang has its quota, or if all that wait get
+        # theirs.
         if not self.model.scheduler.has_admission or self.model.snapshot.gangs[gang].status.holds_quota:
             return True
         gangs = self.present().gangs
         if all(other.status.holds_quota or not other.left for other in gangs.values()):
             return True
+        # Otherwise a gang that gets quota must also get it in each first cycle that serves only some of the gangs.
         needs_quota = gang in gangs and gangs[gang].status.holds_quota
         if not self.admits_in_order:
             return False
@@ -296,7 +330,7 @@ class Facts:
 
     @cached_property
     def _other_admissions(self) -> list[set[str]]:
-        """The gangs that get quota in each first cycle that serves only some."""
+        """The gangs that get quota, for each possible first cycle that serves only some of the gangs."""
         model, scheduler = self.model, self.model.scheduler
         first = next(Transitions(model).initial_states())
         served = (action.subjects for action in scheduler.actions(model, first) if action.event is Event.CYCLE)
@@ -313,6 +347,7 @@ class Facts:
         if not self.model.may_evict:
             return frozenset()
         cluster, managed = self.cluster, self.preemptible_admissions
+        # Without rules, nothing is known about the choice of victims.
         if self._prover is None:
             return {pod.name for pod in (*cluster.running, *cluster.foreign)}
         return {*self._prover.victims.evictable, *(pod.name for pod in cluster.running if pod.application in managed)}
@@ -335,7 +370,7 @@ class Facts:
 
     @cached_property
     def effort(self) -> int:
-        """How many cycles an attempt may take whose failure costs no more than a detail."""
+        """How many cycles an optional attempt may take. A larger cluster gets fewer, as each is slower."""
         return effort(self.model, self.model.snapshot)
 
     @cached_property
@@ -375,7 +410,8 @@ class Facts:
             rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // _ROUNDS_SHARE))
             try:
                 cycles = model.cycles(state)
-                # The parts of the first cycle are no further rounds. With random victims, they rarely come to an end.
+                # A cycle that evicts pods which it has just bound is played in parts (``first_part``).
+                # They do not count as rounds, unless victims are random: then the parts rarely come to an end.
                 with unlimited.charged():
                     for _ in range(0 if model.scheduler.chooses_victims else _MAX_FIRST_PARTS):
                         if state.is_idle or not model.cycle(model.controllers.create(state)).first_part:
@@ -388,7 +424,8 @@ class Facts:
             except Exhausted:
                 model.caveats[_UNSETTLED] = None
                 state = replace(state, is_idle=False)
-            dict(state.causes)  # after the next cycle, reading them would run the last one again
+            # Why each gang waits is computed lazily. Read after the next cycle, it would run the last one again.
+            dict(state.causes)
             self._present = state
         return self._present
 
@@ -402,7 +439,12 @@ class Facts:
     def _run_alone(
         self, gang: str, budget: Budget, staying: Collection[str] = (), *, only_certain: bool = False
     ) -> State:
-        """A gang that must evict even then depends on how the running release evicts, which the first cycle hides."""
+        """Schedule the gang's workload beside only the services and the workloads in ``staying``.
+
+        Its stages complete one after another, or with ``only_certain`` only while they are sure to. If it must evict
+        even here, the result depends on how the installed release evicts. The first cycle of the whole snapshot may not
+        show that, so the caveats of this run are added to the model.
+        """
         model, runs = self.model, DefaultRuns(self.model, budget)
         workload = model.initial.gangs[gang].workload
         before = runs.beside_services(model.initial, workload, staying)
@@ -416,6 +458,7 @@ class Facts:
     def waiting(self) -> list[str]:
         """Return the gangs that have yet to start and that the model can start, oldest first."""
         gangs = [gang for gang in self.model.snapshot.gangs.values() if not gang.has_started]
+        # A gang counts if it asks for pods, or if its pods are yet to be created and nothing holds it back for good.
         names = [gang.name for gang in gangs if gang.left or (gang.uncreated and not is_held(gang))]
         # A gang whose pods are unknown waits only for admission, and only if the scheduler has refused that.
         unknown = [gang for gang in gangs if self.model.workloads[gang.workload].awaits_admission]

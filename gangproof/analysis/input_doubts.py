@@ -5,6 +5,10 @@ ones may differ, whoever places the gangs. Caveats about the scheduler do not to
 
 For example, a Job with a misspelt ``nodeSelector`` is in doubt here, even in the optimum. A Job whose scheduler has a
 plugin that we do not model is not, because the plugin changes neither its request nor the nodes.
+
+A *caveat* records something that was left out, and its ``effects`` say which answers that may change. A *doubt* is a
+sentence on why a result may be wrong. The ``against_...`` methods of `Support` return one, or "" if there is none. A
+*waiting rival* is a pod outside our model, such as one of another scheduler, that may delay a gang.
 """
 
 from __future__ import annotations
@@ -19,6 +23,7 @@ from reference.cluster.reasons import CaveatCode
 _CHANGES_A_START: Final = (
     Effect.BLOCKS | Effect.BLOCKS_LATER | Effect.BLOCKS_ADMISSION | Effect.ADMITS | Effect.ADMITS_IF_POSSIBLE
 )
+"""The effects by which a gang may wait although it starts in the model, or start although it waits there."""
 
 
 def input_doubts(
@@ -28,6 +33,8 @@ def input_doubts(
 
     ``could_start`` are pending gangs for which the answer finds room in another way, as after a move.
     With ``is_alone``, the question leaves out all other work that waits.
+
+    If no gang is in doubt but some work could not be read, the keys are the subjects of the caveats about that work.
     """
     caveats = [caveat for caveat in cluster.caveats if caveat.is_about_input]
     if is_alone:
@@ -36,9 +43,12 @@ def input_doubts(
     gangs = cluster.gangs().keys()  # a user's policy may invent other names
     rivals = {caveat.gang: caveat.text for caveat in caveats if caveat.code is CaveatCode.WAITING_RIVAL}
 
+    # First the gangs that start, or could: something unread may block them, or a rival may delay them.
     doubts: dict[str, str] = {}
     for gang in gangs & {*placement.admitted, *could_start}:
         doubts[gang] = support.against_start(gang, at_once=True) or rivals.get(gang, "")
+    # Then the pending gangs, which may start in reality. A gang on hold is pending under every policy. If the hold is
+    # for something that we do not support, we cannot tell whether it really waits, so the hold is the doubt.
     holds = cluster.on_hold()
     for gang in gangs & placement.pending.keys():
         reason = Reason.of(holds.get(gang) or placement.pending[gang])

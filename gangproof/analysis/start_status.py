@@ -3,6 +3,10 @@
 A command passes what it has seen in the model, and the caveats decide whether that may be said of the cluster.
 ``schedule`` and ``compare`` have seen one run of the scheduler. The others search, and may know more. If two new gangs
 each need a whole quota, one run gives NOW for the first, and a search refines that to DEPENDS_ON_ORDER.
+
+A *caveat* records something that the input or the model leaves out. The ``against_...`` methods of `Support` return a
+*doubt*: the text of a caveat or other evidence against a claim, or "" if there is none. A `Reason` is a string with a
+code, which says why a gang is pending.
 """
 
 from __future__ import annotations
@@ -55,17 +59,21 @@ def start_status(
 ) -> StartStatus:
     """Return the status of a gang that the likeliest run starts, or else leaves pending because of ``refusal``.
 
-    ``timeouts`` must pass before it can start. ``race`` describes another order of events with the opposite result.
-    With ``is_alone``, the result is that of the gang without its rivals.
+    ``timeouts`` names the gangs that must time out before it can start. ``race`` describes another order of events with
+    the opposite result. With ``is_alone``, the result is that of the gang without its rivals.
     """
+    # Look for a doubt about what the model has shown. A refusal for a feature that the model lacks says nothing about
+    # the real scheduler, so it is itself the doubt.
     if refusal is not None and refusal.code is ReasonCode.UNSUPPORTED:
         doubt = str(refusal)
     elif refusal is not None:
         doubt = support.against_pending_now(gang, refusal, is_hopeless=is_alone)
-    elif timeouts or is_alone:  # a long wait in the cluster contradicts neither
+    elif timeouts or is_alone:
+        # That the real gang has long been pending does not contradict a start after a timeout, or without rivals.
         doubt = support.against_start(gang, at_once=not timeouts)
     else:
         doubt = support.against_starting_now(gang)
+    # The weakest claim comes first: a doubt undermines any result of the model, and a race that of one order.
     if doubt:
         return StartStatus(Start.UNKNOWN, doubt, timeouts)
     if race:
@@ -78,10 +86,11 @@ def start_status(
 def statuses_in_run(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> dict[str, StartStatus]:
     """Return the status of each gang in one run of a scheduler, without a search."""
     timeouts = scheduler.timeouts_before(cluster, run)
-    # A user's policy is called once, because it may be slow or keep a state.
+    # A user's (external) policy gets no such doubts. It is called only once, because it may be slow or keep a state.
     doubts = () if is_external(run.policy) else controller_doubts(cluster, run, scheduler, timeouts)
     support = Support(cluster, (*run.caveats, *doubts))
     races = {caveat.gang: caveat.text for caveat in quota_races(cluster, run)} | victim_races(run.caveats)
+    # None stands for a gang that the run starts.
     refusals: dict[str, Reason | None] = dict.fromkeys(run.placement.admitted)
     refusals.update((name, Reason.of(why)) for name, why in run.placement.pending.items())
     return {

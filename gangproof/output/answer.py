@@ -13,6 +13,9 @@ A result only states its blocks and its exit status::
 functions below add the *notices*, the warnings that a command sends to standard error, where there is no such stream.
 Two kinds come before the answer: the *alarm*, which says that a placement or a policy breaks a rule, and the *slips*,
 likely mistakes in the input that may explain the answer.
+
+A *block* is one piece of a document, such as a headline or a table. The end of this file has the two forms of a result
+that do not come from its blocks: `to_json` and `short_repr`.
 """
 
 from __future__ import annotations
@@ -54,10 +57,11 @@ class Answer:
     __slots__ = ()
     json_format: ClassVar[Json | None] = None
     notebook_options: ClassVar[Mapping[str, object]] = {}
-    """The options of `document` in a notebook or on a page. For advice, there is `Hint`."""
+    """The arguments that `document` gets in a notebook or on a page. Advice that differs there belongs in a `Hint`."""
 
     def __init_subclass__(cls) -> None:
-        if "__repr__" not in vars(cls):  # a dataclass keeps a __repr__ that its class has already
+        # This runs before @dataclass, which keeps a __repr__ that the class has already.
+        if "__repr__" not in vars(cls):
             cls.__repr__ = short_repr  # type: ignore[method-assign]
 
     def document(self) -> Iterable[Block]:
@@ -83,7 +87,7 @@ class Answer:
         from gangproof.output.html import to_html
 
         blocks = as_view(self)
-        text = to_text(blocks, Medium.NOTEBOOK) or str(self)  # it may be only a figure
+        text = to_text(blocks, Medium.NOTEBOOK) or str(self)  # a view that is only a figure has no text
         return {"text/html": to_html(blocks), "text/plain": text}
 
     def _repr_html_(self) -> str:
@@ -96,7 +100,8 @@ class Answer:
 
         def __getattr__(self, name: str) -> Any:
             """List what the result has, because users guess names such as ``ok``."""
-            if name.startswith("_") or hasattr(type(self), name):  # a protocol's probe, or a property that has failed
+            # Keep the usual error if a library probes for a private name, or if a property has raised AttributeError.
+            if name.startswith("_") or hasattr(type(self), name):
                 return object.__getattribute__(self, name)
             public = ", ".join(known for known in dir(self) if not known.startswith("_"))
             raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}; it has {public}")
@@ -118,7 +123,7 @@ def without_notices(result: Answer, **options: Any) -> list[Block]:
 
 
 def with_notices(result: Answer, **options: Any) -> list[Block]:
-    """Return the document with each warning that it does not state itself."""
+    """Return the alarm, the slips, the document, and then each other warning that those do not state."""
     blocks = without_notices(result, **options)
     slips = slips_of(result)
     if slips:
@@ -150,7 +155,10 @@ def _warnings(texts: Iterable[str]) -> Lines:
 
 
 def _with_owners(result: Answer, blocks: list[Block]) -> list[Block]:
-    """Show the owner of each gang whose name a controller has generated, if the result has ``display_names``."""
+    """Show the owner of each gang whose name a controller has generated.
+
+    A result opts in with the attribute ``display_names``. Without it, the blocks stay as they are.
+    """
     names = getattr(result, "display_names", None)
     return list(edited(blocks, owner_names(names))) if names else blocks
 

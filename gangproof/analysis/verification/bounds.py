@@ -11,6 +11,18 @@ This overrates small competitors, so a second bound counts their dominant ``Shar
 both bounds say so. Quotas are counted in the same way, with amounts in place of slots.
 
 A gang that is stuck lacks at least one pod, so it takes its whole claim but its smallest pod.
+
+`Room` does the counting, in these words:
+
+- The *fixed* pods keep their nodes, so their room is subtracted first. By default they are the pods of the started
+  *services*, the work that never ends. Other running work is taken to have ended.
+- A *claim* is what one gang asks for and holds. The *rivals* are the claims that compete with it.
+- A *supply* is what they compete for: the slots or the shares of the nodes, or what is left of one resource in a quota.
+- A *gate* is a quota that limits the number of applications, which are gangs here.
+- In the `Inventory` of the snapshot, ``left`` has what each gang still asks for, ``pods`` the bound pods by owner, and
+  ``holders`` the waiting gangs that have some pods bound.
+
+Every answer errs on the safe side. A claim that is called short may fit after all, but any other is proved to fit.
 """
 
 from __future__ import annotations
@@ -62,6 +74,7 @@ def slots_in(free: Mapping[str, int], request: Resources) -> int:
     """Return how many pods of this size fit on a node."""
     least = None
     for name, amount in request.items():
+        # A node that states no limit on its number of pods has none.
         if amount > 0 and (name != PODS or PODS in free):
             count = free.get(name, 0) // amount
             if count <= 0:
@@ -87,7 +100,7 @@ class Shape:
 
 @dataclass(eq=False)
 class Claim:
-    """The pods that a gang asks for, and the bound pods that it keeps meanwhile."""
+    """The pods that a gang asks for, as a count of each shape, and the bound pods that it keeps meanwhile."""
 
     name: str
     asks: list[tuple[Shape, int]]
@@ -108,9 +121,10 @@ class Claim:
 
 
 class Room:
-    """The nodes and quotas of a snapshot. Unless ``busy``, only the services still run.
+    """The nodes and quotas of a snapshot, beside the fixed pods.
 
-    The pods of the ``moving`` services count as if they were on any node that they can use.
+    With ``busy``, every running pod is fixed. Otherwise only those of the started services are. The services named in
+    ``moving`` may be evicted and return elsewhere, so their pods count as if they were on any node that they can use.
     """
 
     def __init__(self, inventory: Inventory, *, busy: bool = False, moving: Collection[str] = ()) -> None:
@@ -121,6 +135,7 @@ class Room:
         self._moving = [replacement(pod) for name in moving for pod in inventory.pods_of(name)]
         self._used = self.quotas.usage(self.fixed)
         self.overrun = self.quotas.overrun()
+        """The quotas that already have more applications than they allow. They are not trusted as gates."""
         self._has_gates = any(
             queue.max_applications or any(limit.applications for limit in queue.limits) for queue in cluster.queues
         )
@@ -133,7 +148,7 @@ class Room:
         self._slots: dict[Shape, Slots] = {}
         self._meeting: dict[tuple[Shape, Shape], bool] = {}
         self._costs: dict[tuple[Shape, Shape], int] = {}
-        # A fixed point asks about the same claims in every round.
+        # The proofs iterate to a fixed point, and ask about the same claims in every round.
         self.slots_taken = cache(lambda shape: cache(partial(self._slots_taken, shape)))
         self.shares_taken = cache(lambda shape: cache(partial(self._share_taken, shape)))
         self.shares_of = cache(self._shares)
@@ -141,7 +156,7 @@ class Room:
 
     @cached_property
     def _competing_terms(self) -> set[PodAffinityTerm]:
-        """The anti-affinity of the pods that may be bound, on nodes that are not known, in a state at rest."""
+        """The anti-affinity terms of the pods that are not fixed, but may be bound somewhere once all has settled."""
         now = self.inventory
         unfinished = (name for name in now.pods if name in now.left or name not in now.gangs)
         pods = [group.neighbours for app in now.cluster.applications for group in app.task_groups]
@@ -184,6 +199,7 @@ class Room:
     def shape(self, group: TaskGroup) -> Shape:
         """Return the shape of a task group's pods. Equal shapes are one object."""
         own = group.neighbours
+        # Rules between pods concern these pods if they have one, or if another pod's anti-affinity selects them.
         has_rules = (
             own.has_required_rules
             or any(selects(term.selector, own) for term in self._competing_terms)
@@ -207,6 +223,7 @@ class Room:
         asking_for: dict[Shape, list[Claim]] = {}
         for claim in claims:
             gang = self.inventory.left.get(claim.name)
+            # Slots are counted over all nodes, which proves nothing for a gang that must stay in one rack or zone.
             if gang and any(topology.required for topology in gang.all_topology):
                 found.add(claim.name)
             for shape, _ in claim.asks:
@@ -214,6 +231,7 @@ class Room:
         for shape, asking in asking_for.items():
             slots = self.slots_of(shape).total
             short = set(self.short_claims(slots, self.slots_taken(shape), asking, rivals, self.coming, stuck=stuck))
+            # The second bound may clear some. It knows only resources, and so not the rules between pods.
             if short and shape.neighbours is None and slots:
                 supply, taken = self.shares_of(shape).supply, self.shares_taken(shape)
                 short.intersection_update(self.short_claims(supply, taken, asking, rivals, self.coming, stuck=stuck))
@@ -229,6 +247,7 @@ class Room:
         for quota, own_claims in _by_quota(claims).items():
             others, services = rivals_in.get(quota, []), services_in.get(quota, [])
             applications = len(others) + len(services) + started[quota]
+            # The others may fill the limit on applications. That stops only a gang that has no pod bound yet.
             if not stuck and not self._busy and quota.applications is not None and applications >= quota.applications:
                 found.update(claim.name for claim in own_claims if not claim.bound)
             for resource, left in self.left_of(quota).items():
@@ -251,8 +270,14 @@ class Room:
         *,
         stuck: bool,
     ) -> Iterator[str]:
-        """Yield the claims that may not fit into ``supply`` beside the rivals and the services."""
+        """Yield the claims that may not fit into ``supply`` beside the rivals and the services.
+
+        ``taken`` gives what a claim takes of the supply. A service takes its whole claim. So does a rival, less its
+        smallest pod if it is ``stuck``. A claim may itself be among the rivals or the services, and is counted once.
+        """
         demand_of = {service.name: taken(service).whole for service in services}
+        # A lower bound on any claim's demand plus that of the others. Once it exceeds the supply, all are short. The
+        # largest service is left out, as it may be the claim itself, counted here with more than it asks for.
         least_demand = sum(demand_of.values()) - max(demand_of.values(), default=0)
         by_gate: dict[Quota | None, list[tuple[int, str]]] = {}
         for rival in rivals:
@@ -265,11 +290,12 @@ class Room:
                 continue
             demand_of[rival.name] = demand
             least_demand += demand
-            if least_demand > supply:  # only a service may be counted as larger than its claim
+            if least_demand > supply:
                 yield from (claim.name for claim in claims)
                 return
 
-        # Only maxapplications gangs hold anything, and a claim is itself one of them. It displaces the smallest.
+        # Behind a gate of N applications, only N gangs hold anything, so only the N largest rivals count.
+        # A claim behind that gate is itself one of the N. If it is not among the largest, it displaces their smallest.
         displaced: dict[Quota | None, int] = {}
         for gate, demands in by_gate.items():
             if gate and gate.applications and len(demands) >= gate.applications:
@@ -284,6 +310,7 @@ class Room:
                 yield claim.name
 
     def _shares(self, shape: Shape) -> Shares:
+        """Return the second bound for this shape, over the nodes that have a slot for it."""
         free = (self.free[node] for node in self.slots_of(shape).by_node)
         return Shares(shape.request, free, self._sizes(shape.constraints))
 
@@ -297,6 +324,7 @@ class Room:
         return sizes.union(pod.resources for pod in bound)
 
     def _share_taken(self, shape: Shape, claim: Claim) -> Taken:
+        """Return the most that a claim takes from the supply of shares for ``shape``."""
         share_of, nodes = self.shares_of(shape).of, self.slots_of(shape).by_node
         whole = sum(share_of(pod.resources) for pod in claim.bound if pod.node in nodes)
         costs = []
@@ -315,7 +343,7 @@ class Room:
         return found
 
     def _gate(self, claim: Claim) -> Quota | None:
-        """Return the tightest limit on applications, and of equal ones the highest in the tree."""
+        """Return the claim's tightest gate, and of equal ones the highest in the queue tree. None if it has none."""
         limits = [quota for quota in claim.quotas if quota.applications and quota not in self.overrun]
         return min(limits, key=lambda quota: (quota.applications, len(quota.queue))) if limits else None
 
@@ -330,7 +358,11 @@ class Room:
         return self._slots[shape]
 
     def _without_conflict(self, shape: Shape, nodes: Iterable[str]) -> list[str]:
-        """Return the nodes that stay usable until a competing pod lands on them. Wider rules leave none."""
+        """Return the nodes where the rules between pods allow this shape until a competing pod lands on that node.
+
+        No node is sure if a pod elsewhere can close it. That is so with anti-affinity over a domain of several nodes,
+        such as a zone. Nor is any counted for a shape with affinity or a spread constraint.
+        """
         own, around = shape.neighbours or ALONE, self._neighbourhood
         terms = [*own.anti_affinity, *(term for term in self._competing_terms if selects(term.selector, own))]
         for key in {term.topology_key for term in terms}:
@@ -343,6 +375,7 @@ class Room:
         return [node for node in nodes if rules is None or rules.why_not(around.nodes[node]) is None]
 
     def _slots_taken(self, shape: Shape, claim: Claim) -> Taken:
+        """Return the most slots for ``shape`` that a claim takes, with its bound pods and those that it asks for."""
         slots = self.slots_of(shape)
         whole = 0
         for pod in claim.bound:

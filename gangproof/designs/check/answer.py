@@ -12,7 +12,10 @@ Without a violation, it lists the main properties, the undecided and the vacuous
 
 ``shown`` is the name that ``--property`` gives. ``told`` is the result whose run is printed: that of ``shown``, or else
 the leading violation. A verdict may merge several sets of parameters. A *scope* is a set that the spec declares, and
-*chosen sets* come from draws or ranges.
+*chosen sets* come from draws or ranges. ``verdict.scope_of`` returns the set that a result comes from, or else None.
+
+The *leading violation* is the one that the verdict ranks first. A *variation* is a user's changed copy of a spec.
+A property is *vacuous* if it holds without having been put to the test. An empty string or block prints nothing.
 """
 
 from __future__ import annotations
@@ -61,14 +64,18 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
     if told is not None:
         yield from _told_run(verdict, told, shown, verbose=verbose, is_repeated_last=is_repeated_last)
     option = "--property NAME"
+    # Beside a violation, the rest takes a few lines. Otherwise the properties get their tables.
     if told is not None and told.outcome is Outcome.VIOLATED and not verbose:
-        named = named_beside(verdict, told)  # by the headline
+        # The headline of draws names further violations. They are repeated only if there are too many for it.
+        named = named_beside(verdict, told)
         unnamed = [result for result in verdict.properties if result.name not in named or len(named) > MAX_NAMES]
         others = [also_violated(unnamed, told, option), others_text(unnamed)]
         yield Lines([*others, *_unused_text(verdict), *remarks(verdict)])
     else:
         yield also_violated(verdict.properties, told, option)
         yield from _properties_and_coverage(verdict, verbose=verbose)
+    # The full table is folded away. `what_to_run` is set if a notebook's cells must be run again. Every property is
+    # then UNKNOWN, so there is nothing to list.
     if not verbose and not verdict.what_to_run:
         yield all_properties(verdict.properties)
     yield from _closing(verdict, verbose=verbose)
@@ -108,6 +115,7 @@ def _opening(verdict: Verdict, told: PropertyVerdict | None, shown: str | None, 
     if told is not None:
         is_in_headline = told == told_violation(verdict, shown)
         sentences = [*_scope_text(verdict, told), *claim_sentences(told, is_in_headline=is_in_headline)]
+        # The sentences continue the headline only if they are about the same property and no table stands between.
         if is_in_headline and not rest:
             first += sentences
         else:
@@ -123,12 +131,15 @@ def _told_run(
     part = verdict.scope_of(told)
     if told.trace is not None and part is not None and part.command and not is_repeated_last:
         yield how_to_repeat(part.command)
+    # The user has asked for a property that has no trace, and has not given --only (`selected`), so may have meant
+    # that.
     if told.trace is None and not verdict.selected:
         yield Hint(command=f"--property only chooses the trace. To check no other property, write --only {shown}")
 
 
 def _closing(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
     """Yield what the draws and the mutants have found, the warnings, and a variation's changes."""
+    # These violations need a drawn value that the spec's author may not have meant, such as 0. They do not count.
     undeclared = verdict.draws.undeclared if verdict.draws else ()
     if undeclared:
         yield Section("To see what the verdict ignores:", [Code(violation.command) for violation in undeclared])
@@ -162,6 +173,8 @@ def _properties_and_coverage(verdict: Verdict, *, verbose: bool) -> Iterator[Blo
         yield from _doubtful(verdict.properties)
         others = others_hold_text(verdict.properties, verdict.main_verdicts)
         yield Lines([others, *remarks(verdict)])
+    # `unseen` has the actions that were blocked and the values that no state has. With `strict`, such a value makes the
+    # verdict VACUOUS, so it is shown even without `verbose`.
     if verdict.unseen is not None:
         blocked = [action for action in verdict.unseen.blocked if verbose or action.action in verdict.never_fired]
         values = verdict.unseen.values if verbose or verdict.strict else ()

@@ -10,6 +10,10 @@ So there are four ways to choose sets, and each merges its results into one verd
 
 `search_for` chooses one, and its caller needs only what `ParameterSearch` declares. An `Exploration` holds the budgets,
 and explores one machine. An *assumption*, from ``--assume``, is a condition on the parameters that excludes some sets.
+
+A *machine* is a spec built for one set. An `Instance` is a spec with the values that the user gave, and builds its
+machine. A `Spec` is either of those, or the name or the function of a spec. ``exploration.names`` are the properties
+that ``--only`` selects. If it is empty, all count.
 """
 
 from __future__ import annotations
@@ -49,7 +53,9 @@ class OneSetOptions:
 
     vacuity: bool = False
     strict: bool = False
+    """Whether a value that is never taken, or a step that changes nothing, makes the verdict VACUOUS."""
     saving: Saving | None = None
+    """Where and when to write a checkpoint."""
     resume: Path | None = None
     mutant_progress: Callable[[int, int], None] | None = None
 
@@ -130,7 +136,8 @@ class OneSet(ParameterSearch):
         """Try mutants of the actions. A property that none of them violates is vacuous."""
         from model.mutants.vacuity import vacuity, with_vacuity
 
-        # If the search had finished before the stop, the verdict must still list the mutants as untried.
+        # A search that the user has stopped needs no mutants. But if it had finished before the stop, go on, so that
+        # the verdict lists the mutants as untried.
         if exploration.stop and exploration.stop() and verdict.outcome is Outcome.UNKNOWN:
             return verdict
         found = vacuity(
@@ -149,6 +156,7 @@ class Scopes(ParameterSearch):
     """Explores the given set and each scope that the spec declares, and merges the verdicts.
 
     ``are_required`` says that the user has asked for the scopes, and that they do not just come with the draws.
+    It is then an error if the spec declares none, and a scope that cannot be built is not simply left out.
     """
 
     def __init__(self, instance: Instance, *, are_required: bool = True) -> None:
@@ -159,6 +167,7 @@ class Scopes(ParameterSearch):
 
     @functools.cached_property
     def _declared(self) -> list[tuple[Scope, Instance]]:
+        """The given set, and then each declared scope that could be built, whatever the assumption says."""
         return in_scopes(self._instance, are_required=self._are_required)
 
     @functools.cached_property
@@ -217,12 +226,15 @@ class Ranges(ParameterSearch):
         self._instance = instance
 
     def check_selection(self, names: Sequence[str]) -> None:
+        # A goal is a `sometimes` property. This machine may omit one that another set in the ranges has.
         goals_of_other_sets = [goal.name for goal in self.machine.omitted_goals]
         self.check_properties(name for name in names if name not in goals_of_other_sets)
 
     def run(self, exploration: Exploration) -> Verdict:
         from gangproof.designs.check.ranges import check_ranges
 
+        # The option `coverage` asks for what a search never saw happen. `verdict.coverage` is something else: it says
+        # how far the search got.
         explore = replace(exploration, coverage=False).explore
         verdict = check_ranges(self._instance, explore, _budget_of(exploration), exploration.names)
         if verdict.coverage.complete:  # the defaults may have a property that no set of the ranges has
@@ -251,9 +263,14 @@ def _budget_of(exploration: Exploration) -> Budget:
 
 
 def _described(verdict: Verdict, built: Machine, names: Sequence[str], assumption: str) -> Verdict:
-    """Add what the verdict is about, and which properties lead the answer."""
+    """Add to the verdict what the answer needs beside the results.
+
+    That is what the spec models, the *main* properties that lead the answer, the assumption, and the *inherited*
+    violations, which a user's changed spec shares with the original.
+    """
     machines = [built, *(part.machine for part in verdict.scopes)]
     main = {claim.name: claim for owner in machines for claim in main_properties(owner, names)}
+    # At these sizes, a limit may hold only because no scheduler could exceed it. Its sentence then says so.
     if not verdict.scopes:
         for name, why in untested_limits(built).items():
             if name in main and verdict[name].outcome is Outcome.HOLDS:

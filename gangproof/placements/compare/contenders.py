@@ -3,6 +3,10 @@
 ``--policy volcano:config=a.yaml,b.yaml --policy best-fit`` gives three rows. A comparison is fair only if all answer
 the same question. So if `best-fit` cannot keep a gang within a rack, that rule is dropped for every row and for the
 solver, and a caveat says so.
+
+A *feature* is something in the input that a policy or the solver may not support, and the *rules* are the features in
+``RULES``, such as topology. A *caveat* is a note on what the answer leaves out. A *packer* is a simple heuristic such
+as `best-fit`. An *external* policy is a user's own, and the others are *bundled*.
 """
 
 from __future__ import annotations
@@ -64,7 +68,10 @@ def chosen_policies(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -
 
 
 def ray_configs(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -> dict[str, str | None]:
-    """Return the file of ``config`` for each row, if all policies are ``ray``. Raises UsageError for another option."""
+    """Return the file of the option ``config`` for each row's label, or None for a row without that option.
+
+    The result is empty unless all policies are ``ray``. Raises UsageError if ``ray`` is given another option.
+    """
     settings = _settings(policies)
     if any(policy != RAY for policy, _ in settings):
         return {}
@@ -75,6 +82,7 @@ def ray_configs(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -> di
 
 
 def _settings(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -> list[Setting]:
+    """Return a pair of a policy and its options for each combination of the values that its options are given."""
     return [setting for policy in listed_policies(policies) for setting in settings_of(policy)]
 
 
@@ -86,12 +94,14 @@ def listed_policies(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -
     """Return the policies of an argument that may be one policy or several."""
     if isinstance(policies, str):
         return [policies] if policies else []
+    # A pair such as ("volcano", {"config": ...}) is one policy with its options.
     if isinstance(policies, tuple) and len(policies) == 2 and isinstance(policies[1], Mapping):
         return [policies]
     return list(policies) if hasattr(policies, "__iter__") else [policies]
 
 
 def _distinct_name(policy: PolicyLike, taken: Sequence[str]) -> str:
+    """Load the policy and return its name. A function whose name is ``taken`` is loaded again with a number."""
     name = policy_name(policy, "all")
     if name in taken and not isinstance(policy, str):
         return policy_name(replace(get_policy(name), name=f"{name} #{len(taken) + 1}"))
@@ -99,7 +109,10 @@ def _distinct_name(policy: PolicyLike, taken: Sequence[str]) -> str:
 
 
 def rows_of(chosen: Sequence[Chosen], common: Mapping[str, object] | None, cluster: Cluster) -> list[Row]:
-    """Give each policy the ``common`` options and its own. Some common ones are only for users' policies."""
+    """Give each policy the ``common`` options and its own, which override those.
+
+    ``RESERVED_OPTIONS`` tell gangproof how to run a user's policy. If one takes part, the bundled ones do not get them.
+    """
     bundled = common
     if common and any(is_external(name) for name, _ in chosen):
         from reference.external.guard import RESERVED_OPTIONS
@@ -116,6 +129,7 @@ def rows_of(chosen: Sequence[Chosen], common: Mapping[str, object] | None, clust
 def configured(row: Row, cluster: Cluster) -> Row:
     """Return the row on its own input, which has the settings of its option ``config``."""
     options = without_config(row.policy, row.options)
+    # `without_config` returns the same object if there is no ``config``, or if the policy reads that option itself.
     config = None if options is row.options else config_of(row.options)
     return replace(row, options=options, cluster=cluster, config=config or "")
 
@@ -129,13 +143,16 @@ def with_common_rules(
     for row in rows:
         supported = get_policy(row.policy).supported_on(row.cluster, row.options)
         engines[row.policy] = supported & engines.get(row.policy, supported)
+    # Rows may share one input, which is then reduced only once.
     clusters = {id(row.cluster): row.cluster for row in rows}
     caveats = [caveat for cluster in clusters.values() for caveat in cluster.caveats]
+    # Kueue keeps a quota for each flavor, a kind of node. If another policy knows only their sum, the flavors are
+    # dropped for Kueue's policy too, which then may differ from the real Kueue.
     summing = [name for name, known in engines.items() if Feature.FLAVORS not in known]
     if 0 < len(summing) < len(engines) and any(map(needs_flavors, clusters.values())):
         text = f"beside {summing[0]}, kueue runs on summed quotas and does not predict Kueue: compare it alone"
         caveats.append(Caveat("--policy", text, effects=Effect.NONE))
-    # Priorities are either an objective, or a preference, or all equal.
+    # Priorities are never dropped for the solver: they are an objective, or measured on their own, or all equal.
     engines[SOLVER] = supported_features((*objectives, "priority"))
     lacking: dict[Feature, list[str]] = {}
     for key, who in itertools.product(clusters, engines):
@@ -149,7 +166,12 @@ def with_common_rules(
 
 
 def packers_beside(own: Row) -> tuple[list[Row], list[Caveat]]:
-    """A packer that nobody asked for must not make the cluster's own scheduler drop a rule."""
+    """Return the rows of the default packers beside ``own``, the cluster's own scheduler, and any caveat.
+
+    A packer that nobody asked for must not make that scheduler drop a rule. So if any packer lacks such a rule, all are
+    left out, and the caveat says why.
+    """
+    # fgd, fragmentation gradient descent, packs GPUs, so it takes part only if the nodes have some.
     names = (*_PACKERS, "fgd") if gpu_resource(own.cluster.nodes) else _PACKERS
     kept = features(own.cluster) & RULES & get_policy(own.policy).supported(own.options)
     lacking = {rule.value for name in names for rule in kept - get_policy(name).supported_on(own.cluster)}

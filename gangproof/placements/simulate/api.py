@@ -60,16 +60,22 @@ def simulate_cluster(
     """
     if isinstance(policy, list | tuple):
         raise UsageError("simulate_cluster runs one policy; use compare_over_time for several")
+    # A name may carry options, as in "easy:backfill=none". None stays None, and means the cluster's own scheduler.
     policy, options = one_setting(policy, options)
+    # OVER_TIME has the further names that are valid here: policies that need the durations of the jobs.
     policy = policy_name(policy, *OVER_TIME)
     if time_limit is not None and policy != OPTIMAL:
         raise UsageError("`time_limit` applies only to the policy optimal")
+    # Before the run, refuse an output that cannot be written or that would overwrite an input.
     inputs = input_files(cluster, trace, settings, throughputs, file_of(nodes))
     check_outputs(
         (log, OutputKind.EVENT_LOG), (jobs_csv, OutputKind.JOB_RESULTS), (gantt, OutputKind.PLOT), taken=inputs
     )
+    # `settings` has failures, prices, the autoscaler and the job generator. `steps_per_second`, `throughputs` and
+    # `gpu_type` turn the training steps of a Gavel trace into durations.
     files = cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns
     read = read_input(*files, policy=policy, options=options)
+    # `order` sorts the waiting gangs for a heuristic. With `strict`, a gang that cannot start blocks those behind it.
     result = run_policy(read, Choice(policy, options, order, strict, time_limit), seed, progress=progress)
     if log is not None:
         head = {"policy": result.policy, "order": order, "strict": strict, "seed": seed}
