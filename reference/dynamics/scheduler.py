@@ -6,6 +6,17 @@ is one such question, and its default is right for a scheduler that binds whole 
 
 For example, Kueue first gives a gang quota, and kube-scheduler binds its pods later. So Kueue's subclass sets
 ``has_admission`` and implements `admit`, and a run can admit two gangs before either has a pod.
+
+The model asks mostly for a `Cycle`, the decisions of one run of the scheduler until it has nothing left to do. These
+words are used below:
+
+- A *run* of the model is one possible future of a snapshot, and a `State` is a point in it. A `PolicyRun` is only the
+  result of one call of the policy.
+- A step is *out of turn* if it happens on its own, so that other events can come before the rest of the cycle.
+- A *workload* is a job or a service, with one or more gangs. A *task group* is a set of equal pods of a gang.
+- An `Application` is the definition of a gang, and a `Gang` adds its pods in one state.
+- A *placeholder* is a pod that reserves room on a node for a real pod of a gang, as in YuniKorn.
+- `Choices` answers the scheduler's random choices from a script, so that the model can try each outcome.
 """
 
 from __future__ import annotations
@@ -106,7 +117,10 @@ class Scheduler:
     interleaves = False
     """Whether pods that exist already are placed in no fixed order, unless they are in a gang."""
     races: frozenset[str] = frozenset()
-    """The names of its own ``actions``, ``alternatives`` and choices. A proof is used only if it covers them all."""
+    """A name for each way in which its own ``actions``, ``alternatives`` and choices can make runs differ.
+
+    An analysis uses a proof about all runs only if that proof covers each of these names.
+    """
     chooses_victims = False
     """Whether a cycle that evicts pods makes random choices, and may bind its preemptors only in a later session."""
     has_tied_victims = False
@@ -133,7 +147,11 @@ class Scheduler:
         return Cycle(run.placement, run.caveats, self.enqueued(run), run.placement.released)
 
     def tables(self, cluster: Cluster, memory: Hashable = None) -> Kept:
-        """Begin a cycle, and return what the earlier ones have left for it."""
+        """Begin a cycle, and return the lookup tables that earlier cycles have built, so that it can reuse them.
+
+        A policy may work out why a gang is pending only when someone asks. By then a later cycle may have changed the
+        tables, so ``causes`` repeats this cycle on a new scheduler, with the same choices.
+        """
         kind, policy, options, choices = type(self), self.policy, self.options, self.choices
 
         def causes() -> Mapping[str, Reason]:
@@ -148,6 +166,8 @@ class Scheduler:
         """Yield what it may do out of turn in a state that is not idle. A whole cycle is always possible too."""
         if self.has_admission:
             yield Action(Event.ENQUEUE)
+        # A state is settling if the scheduler becomes idle before any work ends. `interleaved` names the workloads
+        # whose pods need each other, and can be placed between the pods of another workload.
         if self.interleaves or not state.is_settling:
             yield from (Action(Event.BIND, (name,)) for name in model.interleaved(state))
 
@@ -165,11 +185,11 @@ class Scheduler:
         return True
 
     def resumed_policy(self, kept: Kept) -> Policy:
-        """Return the policy as it runs on ``kept``, if it can."""
+        """Return a version of the policy that reuses the tables in ``kept``, or the plain policy if there is none."""
         return self.policy
 
     def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle | None:
-        """Run a cycle without its evictions, if these come only after a delay."""
+        """Run a cycle without its evictions if these come only after a delay. Otherwise return None."""
         return None
 
     def with_only(self, cluster: Cluster, gangs: Sequence[str]) -> Cluster:
@@ -248,7 +268,7 @@ class Scheduler:
         return gang
 
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
-        """Release what it has kept for the succeeded pods of these gangs' task groups."""
+        """Release what it has kept for the succeeded pods of ``groups``, which are pairs of gang and task group."""
         return state
 
     def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
@@ -272,7 +292,7 @@ class Scheduler:
         return state
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
-        """Return the gangs of a snapshot that get no reservation."""
+        """Return the gangs of a snapshot that get no placeholders, and whose pods are placed one by one."""
         return ()
 
     def is_coupled(self, gangs: Collection[Gang]) -> bool:
@@ -280,10 +300,10 @@ class Scheduler:
         return True
 
     def is_affected_by(self, state: State, gangs: Collection[Gang], queue: str) -> bool:
-        """Return whether such work can if it is in this queue."""
+        """Like ``is_coupled``, but only for work in this queue."""
         return self.is_coupled(gangs)
 
-    # The settings hold the state that only this system has.
+    # A cluster's `Settings` hold the state that only this system has, so the scheduler must keep them up to date.
 
     def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
         """Return the settings after a cycle in which the gangs in ``changed`` got or lost pods."""
@@ -294,7 +314,10 @@ class Scheduler:
         return state.base.settings
 
     def key(self, state: State) -> Hashable:
-        """Return the part of the settings that changes in a run and does not follow from the gangs."""
+        """Return the part of the settings that changes in a run and does not follow from the gangs.
+
+        Two states count as the same only if this is equal too.
+        """
         return None
 
     # Timers

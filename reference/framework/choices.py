@@ -3,9 +3,12 @@
 A reference scheduler never draws a random number. It asks `Choices`, which answers from a script: a tuple with the
 position of the option to take at each choice. After the script's end, it takes the first option.
 
-For example, a run with the empty script meets two choices, of 2 and 3 options. Its deviations are the scripts (1,),
-(0, 1) and (0, 2). Each of those runs has deviations of its own, so `every_outcome` reaches every sequence once, without
-knowing in advance how many choices a run makes.
+For example, a run with the empty script meets two choices, of 2 and 3 options. Its *deviations*, the scripts that
+take another option at one of them, are (1,), (0, 1) and (0, 2). Each of those runs has deviations of its own, so
+`every_outcome` reaches every sequence once, without knowing in advance how many choices a run makes.
+
+A *question* is a key that names a choice, so that a run which meets the choice twice gets one answer. A choice is
+*lasting* if the real scheduler may keep its outcome in later runs, instead of drawing again.
 """
 
 from __future__ import annotations
@@ -25,12 +28,13 @@ class Choices:
         self._counts: list[int] = []
         """How many options each choice so far has had."""
         self._answers: dict[Hashable, int] = {}
+        """The option taken for each question. The key None holds that of the latest choice without a question."""
         self._lasting: set[int] = set()
-        """The positions of the choices that the scheduler does not draw again."""
+        """The positions of the lasting choices."""
 
     @property
     def can_persist(self) -> bool:
-        """Whether the run has deviated only at choices that the scheduler does not draw again."""
+        """Whether later runs may keep this outcome: the script leaves the first option only at lasting choices."""
         return all(position in self._lasting for position, option in enumerate(self.script) if option)
 
     @property
@@ -43,13 +47,14 @@ class Choices:
         return Choices(self.script)
 
     def detached(self) -> Choices:
-        """Return choices that repeat this run's answers to questions, and add no deviation to it."""
+        """Return choices for a side computation. They keep this run's answers, and add no choice to its record."""
         other = Choices()
         other._answers = dict(self._answers)
         return other
 
     def choose(self, options: Sequence[T], question: Hashable = None) -> T:
         """Return one of the options. A ``question`` that a run asks again gets the same answer."""
+        # A single option or a repeated question is no new choice, and takes no position in the script.
         if len(options) > 1 and (question is None or question not in self._answers):
             position = len(self._counts)
             self._counts.append(len(options))
@@ -57,14 +62,17 @@ class Choices:
         return options[self._answers[question] if len(options) > 1 else 0]
 
     def choose_once(self, options: Sequence[T], question: Hashable) -> T:
-        """Like ``choose``, for an outcome that later runs of the scheduler may keep."""
+        """Like ``choose``, and mark the choice as lasting."""
         start = self.made
         option = self.choose(options, question)
         self._lasting.update(range(start, self.made))
         return option
 
     def break_tie(self, options: Sequence[T], question: Hashable = None, *, may_last: bool = False) -> T:
-        """Choose among options that the scheduler ranks equally. A simulation draws these, and no other choices."""
+        """Choose among options that the scheduler ranks equally. With ``may_last``, the choice is lasting.
+
+        It is apart from ``choose`` because the subclass for simulations draws ties at random, and no other choices.
+        """
         return self.choose_once(options, question) if may_last else self.choose(options, question)
 
     def deviations(self) -> Iterator[tuple[int, ...]]:
@@ -76,6 +84,7 @@ class Choices:
 
 def every_outcome(run: Callable[[Choices], T], make: Callable[[Sequence[int]], Choices] = Choices) -> Iterator[T]:
     """Yield the result of ``run`` under every script, starting with those that have the fewest deviations."""
+    # A breadth-first search. Each entry yields the deviations of one finished run.
     scripts: deque[Iterator[tuple[int, ...]]] = deque([iter([()])])
     while scripts:
         for script in scripts.popleft():

@@ -4,6 +4,11 @@ A policy is a function from a cluster to a placement, with a list of the feature
 that function directly. `Policy.run` first removes the rules that the policy does not support, and reports each as a
 caveat. For example, first fit knows no racks, so it gets the gang without its required topology, and the answer says
 that the pods may be in different domains. So a policy can be short, and still no rule is ignored in silence.
+
+A gang is a set of pods that must start together, and ``cluster.applications`` are those that wait. A gang *on hold*,
+such as a suspended one, is not among them, because no scheduler considers it. A *caveat* says what was left out and
+could change the answer. A *finding* is a check that the result of a user's policy has failed. A *composite* is a group
+within a gang that needs only a stated number of its child groups.
 """
 
 from __future__ import annotations
@@ -41,10 +46,11 @@ class PolicyRun:
     caveats: tuple[Caveat, ...]
     log: tuple[LogEntry, ...] = ()
     state: object = field(default=None, compare=False, repr=False)
-    """``ScheduleResult.state``."""
+    """What the placement does not show, and a model of the cluster's future needs to continue from it."""
     findings: tuple[Finding, ...] = ()
     """The failed checks of a user's policy. ``caveats`` summarises them."""
     obstacles: Obstacles | None = field(default=None, kw_only=True, compare=False, repr=False)
+    """What the scheduler ran into, such as gangs that it tried in vain, if it reports that."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +87,11 @@ class Policy:
         return self.features_with(options or {}) if self.features_with else self.features
 
     def supported_on(self, cluster: Cluster, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
-        """Like ``supported``, with the features that it supports in the form that this cluster has."""
+        """Like ``supported``, but for one cluster.
+
+        The rule that a job's pods have distinct nodes is written as a pod anti-affinity. So a policy that keeps this
+        rule supports that feature on a cluster that has no other rule between pods.
+        """
         if self.keeps_distinct_nodes and has_only_distinct_nodes(cluster):
             return self.supported(options) | {Feature.POD_AFFINITY}
         return self.supported(options)
@@ -89,6 +99,7 @@ class Policy:
     def run(self, cluster: Cluster, options: Mapping[str, object] | None = None) -> PolicyRun:
         """Schedule any cluster. Unsupported rules are dropped and reported as caveats."""
         reduced, dropped = reduce_with_caveats(cluster, self.supported_on(cluster, options), self.name)
+        # The policy supports some gangs whole after all. Put those back as they were, and drop their caveats.
         if self.keeps_composites:
             kept = {
                 app.name: app for app in cluster.applications if app.composites and self.keeps_composites(cluster, app)
@@ -97,6 +108,7 @@ class Policy:
                 reduced = replace(reduced, applications=tuple(kept.get(app.name, app) for app in reduced.applications))
                 dropped = tuple(caveat for caveat in dropped if caveat.gang not in kept)
         result = self.schedule(reduced, **(options or {}))
+        # The findings that the policy `accepts` stay in the list, and are marked as accepted.
         findings = result.findings and accepting(result.findings, self.accepted)
         notes = as_caveats(findings) if findings else ()
         caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats, *notes)))
@@ -114,7 +126,11 @@ class Policy:
 
 
 class PolicyName(str):
-    """The name of a policy that is not registered. ``get_policy`` needs this object, not only its text."""
+    """The name of a user's policy, which carries the policy with it.
+
+    Callers pass policies around by name, and a function has no name that could be looked up. So ``get_policy`` needs
+    this object, not only its text.
+    """
 
     policy: Policy
 
@@ -127,6 +143,6 @@ PolicyLike: TypeAlias = "str | Policy | Callable[..., object]"
 
 
 def with_gangs_on_hold(cluster: Cluster, placement: Placement) -> Placement:
-    """Return ``placement`` with the gangs on hold listed as pending, and with typed reasons."""
+    """Return ``placement`` with the gangs on hold listed as pending, and with each reason as a ``Reason``."""
     held = {name: Reason.of(why) for name, why in cluster.on_hold().items() if name not in placement.pending}
     return replace(placement, pending=with_causes(causes_of(placement.pending), held))

@@ -3,6 +3,9 @@
 A bundled policy is listed here with its location, and its module is imported only on first use, so that a command loads
 just the schedulers that it runs. Any other policy is wrapped in a guard, which reports a crash, a hang or an invalid
 placement as the user's error.
+
+Callers pass policies around by name. The name of a user's policy is therefore a ``PolicyName``: a string whose
+attribute ``policy`` holds the guarded policy, and whose policy in turn has that string as its name.
 """
 
 from __future__ import annotations
@@ -24,6 +27,7 @@ _HEURISTICS = [
 ]
 _GPU_RULES = ["fgd", "gpu-best-fit", "gpu-dot-product", "gpu-random"]
 
+# By name, the `module:attribute` of a `Policy`, or of a function that makes one from the name.
 _LOCATIONS: dict[str, str] = {
     "yunikorn": "reference.schedulers.yunikorn.policy:DESIGN",
     "yunikorn-current": "reference.schedulers.yunikorn.current.policy:CURRENT",
@@ -33,10 +37,12 @@ _LOCATIONS: dict[str, str] = {
     **dict.fromkeys(_HEURISTICS, "reference.schedulers.heuristics:policy"),
     **dict.fromkeys(_GPU_RULES, "reference.schedulers.gpu_sharing:policy"),
 }
-# Like a policy, the code for a user's scheduler is looked up by name: it depends on the readers and the validator.
+# The code that loads and guards a user's policy depends on the readers and the validator, so it too is imported only on
+# first use.
 _LOADER: Final = "reference.external.loading"
 _GUARD: Final = "reference.external.guard:Guard"
 _BUNDLED: Final = frozenset(_LOCATIONS)
+"""The names that ship with the project. ``register`` adds later names only to ``_LOCATIONS``."""
 
 
 def register(name: str, location: str) -> None:
@@ -78,13 +84,14 @@ def get_policy(name: PolicyLike) -> Policy:
         policy = found if isinstance(found, Policy) else found(name)
         if name in _BUNDLED:
             return policy
+        # A user has added this one with `register`, so it needs a guard.
         guard = pkgutil.resolve_name(_GUARD)(name, policy.schedule, is_registered=True)
         own = PolicyName(policy.name)  # it may differ from the registered name
         own.policy = replace(policy, name=own, schedule=guard)
         return own.policy
     if isinstance(name, Policy) or callable(name):
         label = name.name if isinstance(name, Policy) else getattr(name, "__name__", type(name).__name__)
-        # Callers recognise bundled policies by name.
+        # Callers recognise bundled policies by name, so a user's policy must not take such a name or a reserved one.
         label = f"{label} (custom)" if label in (*_LOCATIONS, "ray", "all", "optimal") else label
         return cast(Policy, pkgutil.resolve_name(f"{_LOADER}:guarded")(label, name))
     if is_external(str(name)):
@@ -93,7 +100,10 @@ def get_policy(name: PolicyLike) -> Policy:
 
 
 def without_validation(name: str) -> str:
-    """Return a name for the same policy that returns an invalid placement, for a caller that validates it itself."""
+    """Return a name for the same policy, whose guard lets an invalid placement pass instead of raising an error.
+
+    It is for a caller that validates the placement itself. A bundled policy has no guard, and keeps its name.
+    """
     if not isinstance(name, PolicyName) and name in _BUNDLED:
         return name
     policy, lenient = get_policy(name), PolicyName(name)

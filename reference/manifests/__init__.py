@@ -1,12 +1,13 @@
 """Reads kubectl output, manifests, scheduler configuration, openb tables and native JSON into a ``Cluster``.
 
-``load(["cluster.json", "new-job.yaml"])`` is the entry point, and takes these steps:
+openb is Alibaba's public trace of a GPU cluster, and native JSON is this project's own format, which ``to_native``
+writes. ``load(["cluster.json", "new-job.yaml"])`` is the entry point. It takes these steps, in the modules named:
 
 1. ``sources`` and ``collect`` index the objects of all files.
 2. ``core`` reads nodes and pods, and ``workloads`` adds the pods that controllers will create.
 3. ``systems`` chooses one scheduler's package, which builds gangs and queues through ``assembly``.
-4. What may make the real cluster differ becomes a caveat: a mistake that ``schemas`` finds, a refusal in
-   ``validation``, or a field in ``fields`` that is not modelled.
+4. What may make the real cluster differ becomes a caveat, a note that goes with the answer: a mistake that ``schemas``
+   finds, a refusal in ``validation``, or a field in ``fields`` that is not modelled.
 """
 
 from reference.errors import InputError, InputWarning

@@ -1,10 +1,17 @@
 """The valid fields that can change an answer, and that the model leaves out.
 
-A key of a manifest is read, or is listed here, or is harmless because upstream's schema has it and this list does not.
-Any other key is a mistake, which ``schemas`` finds, or in an object of a live cluster a newer field.
-A gang that uses a listed or a newer field carries a caveat. For example, a Volcano task's ``topologyPolicy`` gives:
+A key that the official schema of its kind has is either read by the model, or listed here, or harmless. Any other key
+is a mistake, which ``schemas`` finds. In a *stored* object, one that an API server has accepted, it counts as a field
+that is newer than our schemas instead.
+
+A gang that uses a listed or a newer field carries a caveat, a note that the answer may differ in the real cluster. For
+example, a Volcano task's ``topologyPolicy`` gives:
 
     spec.tasks.topologyPolicy is not modelled: NUMA topology is ignored
+
+The text after the colon is the *consequence*: what the model does instead. A caveat's ``effects`` say which answers it
+puts in doubt. ``BLOCKS`` means that the gang may stay pending, and ``NONE`` that at most the order of gangs or the
+choice of nodes changes. ``BLOCKS_WITHOUT_CONTROLLER`` applies only to a gang whose controller the model does not know.
 """
 
 from __future__ import annotations
@@ -33,7 +40,7 @@ _EFFECTS: Final = {
     _STAGED: Effect.BLOCKS_WITHOUT_CONTROLLER,
     _ELASTIC: Effect.BLOCKS_WITHOUT_CONTROLLER,
 }
-"""The consequences that do less than block a gang."""
+"""The effect of each consequence that is milder than the default, ``Effect.BLOCKS``."""
 _MULTIKUEUE: Final = {"managedBy=kueue.x-k8s.io/multikueue": "it is placed in this cluster"}
 _SHARED_GPU: Final = "the share of a GPU is not counted"
 _NO_EVICTION: Final = "no pod is evicted"
@@ -110,7 +117,7 @@ ANNOTATIONS: Final = {
     "leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology": "subgroups may share or span domains",
     "alpha.jobset.sigs.k8s.io/node-selector": "the jobs may take any domain",
 }
-"""Annotations of pods and workloads that are not modelled."""
+"""The annotations of pods and workloads that are not modelled, each with its consequence."""
 _OF_THE_SCHEDULER: Final = frozenset(
     {
         "admissionScope.admissionMode",
@@ -126,7 +133,10 @@ _OF_THE_SCHEDULER: Final = frozenset(
         "volcano.sh/task-priority",
     }
 )
-"""The fields and annotations that change only what the scheduler does, and not which placements are possible."""
+"""The fields and annotations that change only what the scheduler does, and not which placements are possible.
+
+Their caveats are not ``is_about_input``: they concern the cluster's own scheduler, but no other policy or the optimum.
+"""
 
 
 def pod_caveats(pod: Field) -> Iterator[Caveat]:
@@ -153,12 +163,14 @@ def object_caveats(obj: Object, owner: Object | None = None) -> Iterator[Caveat]
     """Yield the caveats of a workload, a PodGroup or a queue. ``owner`` is the workload that has it as a template."""
     kind = RUN_KINDS.get(obj.kind, obj.kind)
     yield from _caveats(obj.field, obj.group, kind)
+    # A template has no uid of its own, so its owner tells whether it is stored. A dump is a list of stored objects.
     whole = (owner or obj).field
     if is_stored(whole):
         yield from newer_fields(obj.field, obj.group, kind, is_in_dump=is_dumped(whole))
 
 
 def _caveats(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
+    """Yield a caveat for each listed annotation and field that an object uses, and for an obsolete label."""
     for key in sorted(ANNOTATIONS.keys() & mapping_at(obj, "metadata", "annotations").keys()):
         effects = _EFFECTS.get(ANNOTATIONS[key], Effect.BLOCKS)
         text = f"the annotation {key} is not modelled: {ANNOTATIONS[key]}"
@@ -174,6 +186,7 @@ def _caveats(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
         path, _, value = rule.partition("=")
         if _is_set(spec, path.split("."), value):
             consequence = NOT_MODELLED[group, kind][rule]
+            # A forecast plays the cluster's future, and does create such pods in stages. A single placement does not.
             extent = "applies only to forecasts" if consequence == _STAGED else "is not modelled"
             effects = _EFFECTS.get(consequence, Effect.BLOCKS)
             is_about_input = effects is Effect.BLOCKS and path not in _OF_THE_SCHEDULER
@@ -189,6 +202,10 @@ def _rules_about(group: str, kind: str, keys: tuple[str, ...]) -> list[str]:
 
 
 def _is_set(value: object, path: Sequence[str], wanted: str) -> bool:
+    """Return whether the value at ``path`` equals ``wanted``, or is set at all if ``wanted`` is empty.
+
+    False, 0 and empty values count as not set. Where the path meets a list, any one element is enough.
+    """
     if not path:
         return value == wanted if wanted else bool(value)
     if isinstance(value, list):

@@ -4,6 +4,17 @@ Each scheduler groups pods in its own way, but what follows from a group is the 
 to ``add``, sorted into parts, each of which becomes a task group. Suppose a gang needs 4 workers, of which 1 is bound
 and 3 wait. It is then partly placed, its bound pod is charged to its queue, and a remainder of 3 is left to place. If
 the 3 are gated, nothing is left to place, and the gang has a hold: the reason why no scheduler can act on it.
+
+At the end, ``cluster`` puts the gangs in the order of submission, and adds the nodes and all other bound pods. These
+words are used below:
+
+- A *queue system* is the reader for one scheduler, such as Volcano or Kueue.
+- A `Part` is a number of identical pods of a gang, of which ``least`` must run. An `Application` is the model's gang.
+- A `Pod` may be a *template*, which stands for ``count`` pods that a controller has yet to create.
+- A *foreign* pod is bound, takes room on its node, and is charged to no queue.
+- An `Object` is a Kubernetes object of the input, and a `Field` is a value with its place in a file. An object is
+  *stored* if it comes from an API server, and not from a hand-written manifest.
+- ``notices`` collects warnings and *caveats*: what the model leaves out, and could change an answer.
 """
 
 from __future__ import annotations
@@ -66,6 +77,7 @@ DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
 """The most pods of one template that become a gang each. Kubernetes supports 150,000 pods in a whole cluster."""
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
+"""The codes of the holds of gangs that name a queue or another object which the input lacks."""
 
 
 @dataclass(slots=True, unsafe_hash=True)
@@ -117,8 +129,12 @@ class ClusterBuilder:
         self.unmodelled: dict[Pod, str] = {}
         """The waiting pods whose scheduler is not modelled, each with what its caveat says about that scheduler."""
         self.stand_ins: dict[tuple[str, str], Pod] = {}
-        """By gang and pod set, pods that are not in the input and whose claims count."""
+        """By Kueue Workload and pod set, a pod that stands in for a job which the input lacks.
+
+        It is there so that the job's claims of volumes and devices count.
+        """
         self.unenforced = Unenforced()
+        """The jobs that ask for a queue or a gang, and do not get it."""
         self._bound_pods = BoundPods(pods, self.index, self.shapes, self.priorities)
         self._entries: dict[str, _Entry] = {}
 
@@ -144,7 +160,8 @@ class ClusterBuilder:
         puts the gang on hold. ``pods`` are all of its pods, including those that are in no part. ``minimum`` is how
         many must run in all, by default the sum of the parts' minima. With ``outlives_owner``, a group without pods
         still counts after its workload has finished. Without ``counts_succeeded``, the waiting pods must reach the
-        minimum again, however many have succeeded. ``lifetime`` is by default that of the pods.
+        minimum again, however many have succeeded. ``lifetime`` is by default that of the pods. ``holds_quota`` says
+        that the gang has passed admission, and ``message`` is what the real scheduler reports about it.
         """
         field = _field(source)
         if isinstance(header.queue, Reason):
@@ -155,6 +172,7 @@ class ClusterBuilder:
         if owners.owner or owners.others:
             self.ownerships.append(owners)
 
+        # Decide the state from the counts of the pods. A group without any pods has finished if it expects none.
         least = max(required_pods(gang), minimum or 0)
         census = Census(parts, pods, least, counts_succeeded)
         is_unused = not (pods or census.size or outlives_owner)
@@ -166,6 +184,7 @@ class ClusterBuilder:
             if state in (GangState.WAITING, GangState.PARTLY_PLACED) and hold is None:
                 left, hold = self._placeable_part(gang, parts, pods, census.placed)
 
+        # Report what keeps the gang waiting, or puts its answer in doubt. A running gang has no hold.
         if state not in (GangState.RUNNING, GangState.FINISHED):
             messages = (pod.message for pod in census.unbound)
             message = message or next(filter(None, messages), "")
@@ -178,6 +197,7 @@ class ClusterBuilder:
         if state is not GangState.FINISHED and not counts_succeeded:
             note_last_pods(self.notices, field, gang.name, pods, least)
 
+        # The order matters: the first two calls set `has_failing_peer`, on which a bound pod's lifetime depends.
         self._mark_losses(gang, state, census)
         lifetime = lifetime or self._gang_lifetime(gang.name, pods, census.bound)
         if gang.queue and census.bound:
@@ -217,7 +237,7 @@ class ClusterBuilder:
 
     @functools.cached_property
     def release(self) -> Version:
-        """The release of ``system`` that runs, or nothing if the input does not show it."""
+        """The release of ``system`` that runs. It is empty if the input does not show it."""
         return version_of(running_tag(self.index, self.system))
 
     def has_waiting_gangs(self) -> bool:
@@ -231,7 +251,10 @@ class ClusterBuilder:
 
     @contextlib.contextmanager
     def isolated(self, source: Object | Pod, name: str, pods: Sequence[Pod] = ()) -> Iterator[None]:
-        """Contain an error in one gang of a live cluster. An error in a hand-written manifest stays an error."""
+        """Keep an error in one gang of a live cluster from failing the whole load: skip the gang, and report that.
+
+        An error in a hand-written manifest stays an error.
+        """
         try:
             yield
         except ManifestError as error:
@@ -251,6 +274,7 @@ class ClusterBuilder:
             if runs and any(pod.is_waiting for pod in pods):
                 partly = f"{name} has both bound and waiting pods, and its minimum cannot be read"
                 self.notices.caveats[Caveat("unreadable object", partly, name, effects=Effect.SPLITS_GANG)] = None
+            # The gang stays visible as one that waits, with the error as its hold.
             if name not in self._entries and waits:
                 gang = Application(name, "", (), namespace=source.namespace)
                 hold = Reason(text, ReasonCode.UNSUPPORTED)
@@ -271,6 +295,7 @@ class ClusterBuilder:
         for position, entry in enumerate(entries):
             gang = replace(entry.status.definition, submitted=position)
             statuses.append(replace(entry.status, definition=gang))
+            # If the whole gang is left to place, its status and the list of waiting gangs share one object.
             if entry.left is entry.status.definition:
                 applications.append(gang)
             elif entry.left is not None:
@@ -303,7 +328,10 @@ class ClusterBuilder:
         )
 
     def _nodes_under(self, foreign: Sequence[RunningPod]) -> list[Node]:
-        """Return the nodes with the load of the foreign pods. A node from a REST dump counts that load already."""
+        """Return the nodes with the load of the foreign pods.
+
+        A node from YuniKorn's REST dump counts that load already, so the two amounts give their maximum, not their sum.
+        """
         load: dict[str, list[Resources]] = {}
         for pod in foreign:
             load.setdefault(pod.node, []).append(pod.resources)
@@ -313,7 +341,10 @@ class ClusterBuilder:
         ]
 
     def _selects_nodes_by_name(self, gangs: Sequence[Application], foreign: Sequence[RunningPod]) -> bool:
-        """Only then do nodes get their name as a label, which makes equal nodes differ for every search."""
+        """Return whether some pod has a rule about the names of nodes.
+
+        Only then do nodes get their name as a label, because with it no search can treat two nodes as interchangeable.
+        """
         rules = {pod.constraints for pod in (*foreign, *self.running.values())}
         rules.update(group.constraints for gang in gangs for group in gang.task_groups)
         if any(map(_selects_by_name, rules)):
@@ -322,18 +353,19 @@ class ClusterBuilder:
         return any(term.topology_key == NODE_NAME for pod in pods for term in pod.claimed.affinity)
 
     def _is_left_over(self, group: Object | Pod, minimum: int | None) -> bool:
-        """Return whether a group without pods expects none."""
+        """Return whether a group without pods expects none: it needs none, is deleted, or its owner has finished."""
         if minimum == 0 or not isinstance(group, Object):
             return minimum == 0
         is_deleted = group.metadata.get("deletionTimestamp") is not None
         return is_deleted or any((group.namespace, *owner) in self.finished for owner in group.owners())
 
     def _submission_order(self, entry: _Entry) -> tuple[bool, int, str, int]:
+        """Return the sort key: the oldest gang comes first, and those without a creation time come last."""
         name = entry.status.name if self.ties_by_name and entry.created is not None else ""
         return entry.created is None, entry.created or 0, name, entry.number
 
     def _unique_name(self, name: str, kind: str) -> str:
-        """Objects of different kinds may share a name."""
+        """Return a name that no gang has yet. Objects of different kinds may share a name, so the kind is appended."""
         while name in self._entries:
             name += f".{kind.lower()}"
         return name
@@ -341,9 +373,12 @@ class ClusterBuilder:
     def _define(
         self, source: Object | Pod, header: Application, parts: Sequence[Part], pods: Sequence[Pod], minimum: int | None
     ) -> Application:
+        """Return the whole gang, bound pods included: ``header`` with its task groups and what its source states."""
+        # A gang that states no minimum at all needs one pod.
         if not minimum and not any(part.least for part in parts):
             minimum = 1
         groups, min_members = task_groups(parts, minimum, header.composites)
+        # A task group gets a priority of its own only where its pods differ from the gang's.
         own = {part.name: part.shape.priority for part in parts if part.shape.priority not in (None, header.priority)}
         if own:
             groups = tuple(replace(group, priority=own.get(group.name, group.priority)) for group in groups)
@@ -364,7 +399,11 @@ class ClusterBuilder:
     def _placeable_part(
         self, gang: Application, parts: Sequence[Part], pods: Sequence[Pod], placed: Mapping[str, int]
     ) -> tuple[Application | None, Reason | None]:
-        """Return what a scheduler can place now, or why there is nothing."""
+        """Return what a scheduler can place now, or None with the hold that leaves nothing to place.
+
+        ``placed`` counts, by part, the pods that need no node. If only some waiting pods are on hold, their parts are
+        left out, provided that the gang can start without them.
+        """
         hold = next((pod.hold for pod in pods if pod.is_waiting and pod.hold), None)
         if hold is not None:
             blocked = {part.name for part in parts if any(pod.hold for pod in part.pods)}
@@ -372,6 +411,7 @@ class ClusterBuilder:
             if all(pod.hold for pod in pods if pod.is_waiting) or not _may_start_with(gang, available, pods, hold):
                 return None, hold
             gang = without_groups(gang, blocked)
+        # The labels of a node with a bound pod keep the remainder in the same topology domain, if that is required.
         labels = {
             part.name: self.nodes[pod.node].labels
             for part in parts
@@ -382,7 +422,11 @@ class ClusterBuilder:
         return left, hold if left is None else None
 
     def _report_dangling(self, field: Field, gang: str, hold: Reason | None, message: str) -> Reason | None:
-        """Report a hold for a missing object. If the object exists but cannot be read, return that reason instead."""
+        """Report a hold for a missing object, and return the hold that the gang gets. Any other hold passes through.
+
+        If the object exists but cannot be read, that becomes the reason. If the input may only have left the object
+        out, ``doubted`` marks the hold as uncertain.
+        """
         if hold is not None and hold.code in _DANGLING:
             missing = str(hold.details.get("queue") or hold.details.get("name"))
             if missing in self.collection.unreadable:
@@ -393,14 +437,20 @@ class ClusterBuilder:
         return hold
 
     def _missing_kind(self, hold: Reason) -> str:
-        """Return the kind of the object that a hold names as absent. YuniKorn's queues are not objects."""
+        """Return the kind of the object that a hold names as absent, or "" if its absence needs no further check.
+
+        YuniKorn's queues are not objects, so they have no kind.
+        """
         kind = str(hold.details.get("kind", ""))
         if hold.code is ReasonCode.MISSING_QUEUE:
             return kind or ("Queue" if self.system in ("volcano", "kai") else "")
         return "" if kind == "PersistentVolumeClaim" else kind  # the reader of volumes has checked that
 
     def _mark_losses(self, gang: Application, state: GangState, census: Census) -> None:
-        """Mark the bound pods of a gang that is losing pods, by termination or by a taint."""
+        """Mark the bound pods of a gang that is losing pods, by termination or by a taint.
+
+        The remaining pods may wait for the lost ones for ever, so ``has_failing_peer`` makes their end uncertain.
+        """
         is_failing = state is GangState.RUNNING and census.is_losing_pods
         evicted = next((pod for pod in census.bound if pod.evicting_taint), None)
         if evicted and len(census.pods) > 1:
@@ -425,12 +475,14 @@ class ClusterBuilder:
         return Lifetime.UNCERTAIN
 
     def _run_members(self, gang: Application, parts: Sequence[Part], bound: Sequence[Pod]) -> None:
+        """Charge the bound pods to the gang's queue. A pod that is in no part gets no task group."""
         group_of = {pod: part.name for part in parts for pod in part.pods}
         for pod in bound:
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
 
 
 def _is_stuck_terminating(pod: Pod) -> bool:
+    """Return whether a deleted pod may never go: its node is not ready, or it should have gone long ago."""
     return pod.is_terminating and (pod.is_on_lost_node or pod.is_left_over)
 
 
@@ -444,6 +496,7 @@ def _needs_any_pod(gang: Application, pods: Sequence[Pod]) -> bool:
 
 def _may_start_with(gang: Application, available: Mapping[str, int], pods: Sequence[Pod], hold: Reason) -> bool:
     """Return whether a gang can start with the ``available`` pods, while its others are on hold."""
+    # The hold QUOTA means that a ResourceQuota refuses some pods. Only then may a Job start below its minimum.
     if hold.code is not ReasonCode.QUOTA:
         return is_whole(gang, available)
     if pods[0].workload and pods[0].workload.controller.depends_on:

@@ -3,6 +3,10 @@
 Several schedulers may share a cluster, and an answer is about one. Each has a ``QueueSystem``, which says what pods
 ask for it and reads its queues. Volcano's, for example, claims the pods with ``schedulerName: volcano``, and sorts
 them into its PodGroups with ``Groups``.
+
+``Contents`` is what the input files hold. A ``Pod`` may be a *template*, which stands for pods that a controller has
+yet to create. It is *live* if it comes from an API server. Its *workload* is the job or service that it belongs to, and
+its ``owners`` are the kind and name of its owner, of that object's owner, and so on.
 """
 
 from __future__ import annotations
@@ -57,6 +61,7 @@ class Groups:
     def __init__(self, objects: Iterable[Object]) -> None:
         self.objects = {group.full_name: group for group in objects}
         self._by_owner: dict[tuple[str, str, str], list[str]] = {}
+        """The names of the groups, by the namespace, kind and name of each of their owners."""
         for name, group in self.objects.items():
             for owner in group.owners():
                 self._by_owner.setdefault((group.namespace, *owner), []).append(name)
@@ -77,8 +82,9 @@ class Groups:
     ) -> tuple[dict[str, list[Pod]], list[Pod]]:
         """Return the pods of each group by ``namespace/name``, and the pods of none.
 
-        ``named`` gives the group that a pod names. That group may be missing from the input. With ``adopts_pods``,
-        a controller puts even an existing pod in the group of its owner.
+        ``named`` gives the group that a pod names. If it names none that is in the input, the pod joins the only group
+        of its owner. A live pod does so only with ``adopts_pods``, which says that a controller moves existing pods.
+        Failing that, a pod that names a missing group is listed under that name, unless its workload creates a gang.
         """
         members: dict[str, list[Pod]] = {name: [] for name in self.objects}
         rest: list[Pod] = []
@@ -90,7 +96,8 @@ class Groups:
                 if len(owning) == 1:
                     key = owning[0]
                 elif pod.workload is not None and pod.workload.gang is not None:
-                    key = None  # the workload says what its controller creates
+                    # Its workload describes the group that the controller creates, so no group is missing.
+                    key = None
             if key is None:
                 rest.append(pod)
             else:
@@ -99,14 +106,17 @@ class Groups:
 
 
 def without_created(pods: Sequence[Pod]) -> list[Pod]:
-    """Drop a group's templates if it has pods without an owner, because these may have been made from them."""
+    """Return a group's pods, without the templates if their pods may exist already.
+
+    An active pod without an owner cannot be matched to its template, so keeping both could count it twice.
+    """
     if any(not pod.is_template and not pod.owners and pod.is_active for pod in pods):
         return [pod for pod in pods if not pod.is_template]
     return list(pods)
 
 
 def by_workload(pods: Iterable[Pod]) -> Mapping[tuple[str, str, str], list[Pod]]:
-    """Group pods by the namespace, kind and name of their workload, their top owner, or else of themselves."""
+    """Group pods by namespace, kind and name: of their workload, else of their top owner, else of the pod itself."""
     found: dict[tuple[str, str, str], list[Pod]] = {}
     for pod in pods:
         found.setdefault((pod.namespace, *pod.job), []).append(pod)

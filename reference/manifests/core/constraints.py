@@ -2,6 +2,9 @@
 
 All become one ``Constraints`` value about labels and taints. For example, ``matchFields`` on ``metadata.name`` becomes
 a requirement on the label ``NODE_NAME``. A rule that core/v1 refuses, such as ``In`` without values, is an error.
+
+A ``Field`` is a value of the input with its place in a file. Its ``get`` gives None for an absent member, and its
+``need`` raises an error for one. ``error`` takes what was expected there, and ``invalid`` takes a whole message.
 """
 
 from __future__ import annotations
@@ -20,11 +23,14 @@ NODE_NAME: Final = "gangproof.dev/node-name"
 _EFFECTS: Final = {effect.value: effect for effect in TaintEffect}
 _OPERATORS: Final = {operator.value: operator for operator in Operator}
 _MOST_DIGITS: Final = 18
-"""Kubernetes compares 64-bit integers, and every number of this length is one."""
+"""For Gt and Lt, Kubernetes compares 64-bit integers. Every number with at most this many digits fits in one."""
 
 
 def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | None = None) -> Constraints:
-    """Read the constraints of a pod spec or a task group. ``get`` replaces the members of ``owner``."""
+    """Read the constraints of a pod spec, or of a task group in YuniKorn's annotation.
+
+    If the caller has looked up the members of ``owner`` itself, it passes them by name in ``get``.
+    """
     members = owner if get is None else get
     selector = members.get("nodeSelector")
     tolerations = members.get("tolerations")
@@ -37,7 +43,7 @@ def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | Non
         affinity_terms=_required_terms(nodes) if nodes else (),
         preferred_terms=tuple((read_weight(term), term.optional("preference", _term, ())) for term in preferred),
     )
-    return interned(found)
+    return interned(found)  # equal constraints share one object, which makes lookups by them faster
 
 
 def with_name_label(node: Node) -> Node:
@@ -73,6 +79,7 @@ def read_toleration(field: Field) -> Toleration:
     text = value.string() if value else ""
     if kind == "Exists" and value and text:
         raise value.error("no value with the operator Exists")
+    # An empty key matches every taint key, and the effect None matches every effect.
     return Toleration(
         key=name,
         exists=kind == "Exists",
@@ -83,10 +90,12 @@ def read_toleration(field: Field) -> Toleration:
 
 def read_weight(term: Field) -> int:
     """Read the weight of a preferred term."""
+    # kubectl sends 2.0 as 2, so `as_sent` accepts that spelling too.
     return as_sent(term.need("weight", "a weight from 1 to 100")).integer(1, 100)
 
 
 def _required_terms(node_affinity: Field) -> tuple[tuple[Requirement, ...], ...]:
+    """Read the required node affinity. A node must meet all requirements of at least one term."""
     required = node_affinity.get("requiredDuringSchedulingIgnoredDuringExecution")
     return () if required is None else read_node_selector(required)
 
@@ -100,6 +109,7 @@ def read_node_selector(required: Field) -> tuple[tuple[Requirement, ...], ...]:
 
 
 def _term(term: Field) -> tuple[Requirement, ...]:
+    """Read one term. A rule in ``matchFields`` is about the node's name, so it gets the key ``NODE_NAME``."""
     by_name = (replace(read_requirement(rule), key=NODE_NAME) for rule in term.list_of("matchFields"))
     return (*map(read_requirement, term.list_of("matchExpressions")), *by_name)
 

@@ -18,14 +18,22 @@ _IMAGES: Final = {
     "coscheduling": r"(?P<repository>scheduler-plugins/kube-scheduler):",
     "kubernetes": r"(?P<repository>kube-scheduler(?:-amd64|-arm64)?):",
 }
-"""By system. A mirror changes the registry and the path, but keeps the end of the name."""
+"""By system, the pattern of what comes before the release.
+
+A mirror changes the registry and the path, but keeps the end of the name. The first match wins, so coscheduling must
+come before kubernetes, whose pattern matches its image too.
+"""
 _TAG: Final = r"(?P<tag>\w[\w.-]{0,127})(?:@\w+:\w+)?$"
 """A tag has at most 128 characters, and a digest may follow it."""
 
 
 @dataclass(frozen=True, slots=True)
 class SchedulerImage:
-    """The image ``repository:prefix+tag``, without its registry. ``system`` is a value of ``System``."""
+    """The parts of a scheduler's image. ``system`` is a key of ``_IMAGES``, and ``tag`` names the release.
+
+    Only YuniKorn has a ``prefix``, which precedes the release: ``apache/yunikorn:scheduler-1.6.0`` has the repository
+    ``yunikorn``, the prefix ``scheduler-`` and the tag ``1.6.0``.
+    """
 
     system: str
     repository: str

@@ -5,6 +5,13 @@ The readers of all schedulers work on one class, whether or not a pod exists. A 
 
 A pod is read here on its own. What depends on other objects, such as its workload, its claims or a failing peer, is
 filled in by later passes, which is why a ``Pod`` is mutable.
+
+A ``Pod`` also judges its ``Lifetime``, which tells whether others can count on its room. BATCH work ends by itself, and
+a SERVICE is kept running. UNCERTAIN means that there is a reason to expect either, and UNKNOWN that nothing tells.
+
+A *workload* is a job or a service as its controller sees it. It has one *pod set* for each pod template, such as the
+launcher and the workers. The *peers* of a pod are the other pods of its workload or gang. A ``Field`` is a value of the
+input with its place in a file. An object is *stored* if it comes from an API server, and is not written by hand.
 """
 
 from __future__ import annotations
@@ -33,11 +40,12 @@ TEMPLATE_HASH: Final = "pod-template-hash"
 """The label that tells the ReplicaSets of a Deployment apart."""
 # A queue system removes its own gates when it admits the pod.
 _QUEUE_GATES: Final = ("kueue.x-k8s.io/", "scheduling.volcano.sh/queue-allocation-gate")
+# The kinds of owners that keep their pods running. A Node owns its static pods.
 _SERVICES: Final = frozenset({
     "DaemonSet", "Deployment", "LeaderWorkerSet", "Node", "RayService", "ReplicaSet", "ReplicationController",
     "StatefulSet", "VirtualMachineInstance",
 })  # fmt: skip
-# These run their pods as Deployments or StatefulSets, and may remove them when their work is done.
+# Owners whose kind ends like this may run pods as Deployments or StatefulSets, and remove them when the work is done.
 _TEMPORARY: Final = ("Job", "DaskCluster", "DaskWorkerGroup", "FlinkDeployment", "Workflow")
 # The kubelet retries these without end, and the pod keeps its resources meanwhile.
 _FAILURES: Final = (
@@ -45,6 +53,7 @@ _FAILURES: Final = (
     "ImagePullBackOff", "InvalidImageName", "RunContainerError",
 )  # fmt: skip
 _JOB_NAME: Final = frozenset(label for labels in JOB_LABELS for label in labels)
+"""The labels that show a pod to be in a job of several pods, even if the job's object is not in the input."""
 _SYSTEMS: Final = {
     "volcano": "volcano",
     "yunikorn": "yunikorn",
@@ -54,8 +63,9 @@ _SYSTEMS: Final = {
 """Gang schedulers by their usual schedulerName."""
 SCHEDULER_NAMES: Final = (DEFAULT_SCHEDULER, *_SYSTEMS, "runai-scheduler")
 _SERVING_GROUP: Final = "kueue.x-k8s.io/pod-group-serving"
-"""Such a group keeps its quota after its pods have succeeded."""
+"""A Kueue pod group with this annotation keeps its quota after its pods have succeeded."""
 LASTING: Final = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
+"""The lifetimes of pods that may stay for ever."""
 
 
 class PodState(enum.Enum):
@@ -78,6 +88,7 @@ class Pod:
     """One pod, or with ``is_template`` the ``count`` pods of a pod set that do not exist yet."""
 
     source: Field
+    """The Pod object, or the pod template."""
     spec: Field
     namespace: str
     name: str
@@ -96,9 +107,12 @@ class Pod:
     is_template: bool = False
     count: int = 1
     is_overdue: bool = field(default=False, kw_only=True)
-    """Whether other pods of this template exist. It then counts only if a ResourceQuota explains its absence."""
+    """Whether it is a template of pods that should exist by now, as others of its workload do.
+
+    It then counts only if a ResourceQuota explains why they are absent.
+    """
     has_predecessor: bool = field(default=False, kw_only=True)
-    """Whether it is a template that has the scheduler of its workload's existing pods."""
+    """Whether it is a template whose ``scheduler`` was copied from an existing pod of its workload."""
 
     # From here on, what later passes find out from other objects.
     workload: Workload | None = None
@@ -111,8 +125,9 @@ class Pod:
     rollout: str = field(default="", kw_only=True)
     """If its service has pods of several revisions, a sentence about that."""
     has_failing_peer: bool = False
-    """Whether a pod of its gang has a ``failure``, or may be needed and is lost or may never start."""
+    """Whether a pod of its gang has a ``failure``, or a pod that it may need is lost or may never start."""
     claimed: Claimed = field(default=NO_CLAIMS, kw_only=True)
+    """What its claims of volumes and devices add to its request and to its rules about nodes."""
     has_missing_peer: bool = False
     """Whether its workload has fewer pods than it needs, and the others are not known to come."""
     missing_replicas: int = field(default=0, kw_only=True)
@@ -128,7 +143,7 @@ class Pod:
     is_left_over: bool = field(default=False, kw_only=True)
     """Whether a timeout or a clean-up should have removed it long ago."""
     default_spread: Selector = field(default=(), kw_only=True)
-    """The selector of its peers, as in ``InterPodConstraints``."""
+    """The selector of the pods from which kube-scheduler spreads it by default, as in ``InterPodConstraints``."""
 
     @property
     def full_name(self) -> str:
@@ -201,7 +216,11 @@ class Pod:
 
     @property
     def lifetime(self) -> Lifetime:
-        """Whether it ends. A taint may end a service, or leave other work without a pod that it needs."""
+        """Whether it ends: ``lifetime_when_healthy``, unless trouble with its node or its removal makes that uncertain.
+
+        A taint may end a service. Other work may hang if no kubelet reports its end, if a taint evicts a pod that its
+        job may need, or if it should have been removed long ago.
+        """
         healthy = self.lifetime_when_healthy
         if healthy is Lifetime.SERVICE:
             return Lifetime.UNCERTAIN if self.evicting_taint and not self.is_on_lost_node else healthy
@@ -212,13 +231,17 @@ class Pod:
     def lifetime_when_healthy(self) -> Lifetime:
         """Whether it ends by itself, according to its owners, its restart policy and its containers."""
         kinds = [kind for kind, _ in self.owners]
+        # The owners decide first, because they can replace or keep a pod whatever its own spec says. A rollout or a
+        # temporary owner may remove the pods of a service.
         if not _SERVICES.isdisjoint(kinds):
             may_end = self.is_rolling_out or any(kind.endswith(_TEMPORARY) for kind in kinds)
             return Lifetime.UNCERTAIN if may_end else Lifetime.SERVICE
+        # This controller leaves its pods running after the job has finished.
         if self.workload is not None and self.workload.keeps_pods:
             return Lifetime.SERVICE if self.workload.finished else Lifetime.UNCERTAIN
         if self._runs_until_stopped(kinds):
             return Lifetime.UNCERTAIN
+        # Otherwise the restart policy decides, but the pod of any kind of Job does not count as a service.
         policy = self.spec.mapping().get("restartPolicy")
         is_batch = policy in ("Never", "OnFailure") or any(kind.endswith("Job") for kind in kinds)
         if policy == "Always" and not is_batch:
@@ -254,24 +277,31 @@ class Pod:
 
     @property
     def _never_exits(self) -> bool:
-        """Idle workers are removed when another role ends, so all roles must be idle."""
+        """Whether it and every pod set of its workload run an endless command, such as ``sleep infinity``.
+
+        Its own command is not enough, because idle workers are removed when another pod set ends.
+        """
         pod_sets = self.workload.pod_sets if self.workload else ()
         return is_endless(self.spec) and all(is_endless(section(pod_set.template, "spec")) for pod_set in pod_sets)
 
     @property
     def is_scheduler_final(self) -> bool:
-        """Whether ``scheduler`` shows what operators and admission controllers have done."""
+        """Whether ``scheduler`` is from an existing pod. Operators and webhooks may still change that of a template."""
         return not self.is_template or self.has_predecessor
 
     @property
     def requested_system(self) -> str:
-        """The system for which its workload's controller creates a gang, if that is fixed."""
+        """The gang scheduler, such as "volcano", for which its workload's controller creates a gang.
+
+        It is empty if there is no such gang, or if the controller serves whichever scheduler the pods name.
+        """
         if self.workload is None or self.workload.gang is None:
             return ""
         system = self.workload.gang.system
         # An existing pod shows what the operator has done, whatever the workload asks for.
         if self.scheduler == DEFAULT_SCHEDULER and self.is_scheduler_final and system in ("volcano", "yunikorn", "kai"):
             return ""
+        # A pod that names another gang scheduler does not go to the one that its workload asks for.
         return system if _SYSTEMS.get(self.scheduler, system) == system else ""
 
     @property
@@ -355,6 +385,7 @@ def template_pod(workload: Workload, pod_set: PodSet, template: Field) -> Pod:
 
 
 def _read(obj: Field, metadata: Field | None, namespace: str, name: str, number: int, created: int | None) -> Pod:
+    """Read what a pod and a pod template have in common. A scheduling gate puts the pod on hold."""
     spec = obj.need("spec", "the pod's spec")
     pod = Pod(
         source=obj,

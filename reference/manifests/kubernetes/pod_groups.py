@@ -9,6 +9,16 @@ and the pods of ``prefill`` wait too.
 
 A workload whose PodGroup does not exist yet gets the one that its controller would create. Any other pod is a gang of
 one. ``group_specs`` reads the single objects.
+
+The module also collects what kube-scheduler's model needs beyond the gangs (``KubernetesSettings``): which pods are
+preempted together, and the order and the nominated nodes of waiting pods. These words are used below:
+
+- ``least`` is a group's minimum, and ``near`` is the topology domain that its pods must share.
+- A `Part` is a number of pods of one *shape*, that is with equal requests and rules. It becomes a task group.
+- A *hold* is the reason why no scheduler considers a gang's waiting pods.
+- A ``Workload`` with a capital is the object of scheduling.k8s.io that lists groups or their templates. A pod's
+  ``workload`` is the job or service that creates it.
+- A pod is *active* if it waits or is bound. A *template* pod stands for pods that have yet to be created.
 """
 
 from __future__ import annotations
@@ -82,6 +92,7 @@ def read_gangs(
     """
     reader = PodGroups(builder, queue)
     ungrouped = reader.read(within_quotas(builder, pods), claimed)
+    # Pods in no group stay together if their workload asks for a gang, or if they need each other and some wait.
     for own in by_workload(ungrouped).values():
         workload = own[0].workload
         waits_together = workload is not None and not workload.independent and any(pod.is_waiting for pod in own)
@@ -108,7 +119,7 @@ def read_gangs(
 
 @dataclass(slots=True)
 class _Tree:
-    """The groups of one gang."""
+    """What has been collected for one gang. ``descendants`` are the objects of all groups below its root."""
 
     parts: list[Part] = field(default_factory=list)
     composites: list[CompositeGroup] = field(default_factory=list)
@@ -128,11 +139,14 @@ class PodGroups:
     composites: dict[str, Object] = field(default_factory=dict)
     children: dict[str, list[str]] = field(default_factory=dict)
     units: list[DisruptionUnit] = field(default_factory=list)
-    """This and the next two become part of ``KubernetesSettings``."""
+    """The bound pods that are preempted together. This and the next two become part of ``KubernetesSettings``."""
     waiting: list[WaitingPods] = field(default_factory=list)
     disrupted: list[DisruptionGroup] = field(default_factory=list)
+    """The task groups that are preempted together, whether or not their pods are bound."""
     _has_job_groups: bool = field(default=False, init=False)
+    """Whether some Job owns a PodGroup of scheduling.k8s.io."""
     _plugins: GangPlugins = field(init=False)
+    """Tells whether the scheduler profile of a group's pods has the plugin that enforces the group."""
 
     def __post_init__(self) -> None:
         self._plugins = GangPlugins(self.builder)
@@ -140,11 +154,13 @@ class PodGroups:
     def read(self, pods: Sequence[Pod], claimed: Iterable[Pod]) -> list[Pod]:
         """Add every group, and return the pods that are in none."""
         stored = self._read_objects()
+        # A group with a `claimed` pod has been read by another system, so it is no gang here.
         of_other_systems, _ = stored.sort(claimed, self._group_of)
         for name, own in of_other_systems.items():
             if own:
                 self.groups.pop(name, None)
                 self._plugins.report(own)
+        # Give each group its pods. They are plain pods if no plugin enforces it, and on hold if it is missing.
         members, rest = stored.sort(pods, self._group_of, adopts_pods=False)
         for name, own in members.items():
             if not self._plugins.keeps_gang(name, own):
@@ -155,6 +171,7 @@ class PodGroups:
             elif own:
                 parts = split_by_shape("pods", [pod for pod in own if pod.is_active], None, self.builder.shapes)
                 self._add(name, own[0], None, _Tree(parts=parts, pods=own, hold=_missing("PodGroup", name)))
+        # Each tree becomes one gang.
         for name, hold in self._roots().items():
             with self.builder.isolated(self._source(name), name):
                 if name not in self.groups:
@@ -180,7 +197,10 @@ class PodGroups:
         return stored
 
     def _is_only_a_template(self, name: str) -> bool:
-        """A group that a v1alpha1 Workload lists is no gang if it needs just one pod, or exists as replicas only."""
+        """Return whether a group is no gang, but only an entry without pods in the list of a v1alpha1 Workload.
+
+        That is so if it needs just one pod, or if its pods are all in its replicas (see ``_replica``).
+        """
         group = self.groups[name]
         if group.pods:
             return False
@@ -188,6 +208,7 @@ class PodGroups:
         return is_basic or any(other.startswith(f"{name}/") for other in self.groups)
 
     def _lone_group(self, name: str, hold: Reason | None) -> None:
+        """Add a PodGroup that is in no composite as a gang."""
         group = self.groups[name]
         parts = split_by_shape(group.name, group.members, 0, self.builder.shapes)
         self._find_units(name, name, parts)
@@ -212,6 +233,8 @@ class PodGroups:
         workload = pods[0].workload
         assert workload is not None
         request = workload.gang
+        # It is a gang if its controller creates a group for a fixed scheduler, or for another than the default one
+        # that the pods name. Live pods that name no group show that this has not happened.
         is_gang = bool(pods[0].requested_system or (request and pods[0].scheduler not in ("", DEFAULT_SCHEDULER)))
         if is_gang and pods[0].is_live and not any(map(self._group_of, pods)):
             is_gang = False
@@ -248,7 +271,11 @@ class PodGroups:
         self._note_order(status.name, parts)
 
     def _gets_basic_group(self, pods: Sequence[Pod]) -> bool:
-        """With the gate WorkloadWithJob, a new Job that has no controller gets one. Any Job's group shows the gate."""
+        """Return whether Kubernetes will create a PodGroup with the policy ``basic`` for these pods.
+
+        With the feature gate WorkloadWithJob, it does so for a new Job that has no owner. The gate is taken to be on if
+        any Job in the input owns a PodGroup.
+        """
         job = pods[0].workload.source if pods[0].workload else None
         if job is None or (job.group, job.kind) != ("batch", "Job") or any(job.owners()):
             return False
@@ -271,7 +298,10 @@ class PodGroups:
         return found
 
     def _group_of(self, pod: Pod) -> str | None:
-        """Return the group that a pod names."""
+        """Return the group that a pod names, without the namespace, or None.
+
+        A pod with only the old coscheduling label is in no group if the PodGroup has the new API. That is reported.
+        """
         group = pod.spec.get("schedulingGroup")
         if group is not None:
             return group.optional("podGroupName", Field.string, None)
@@ -292,7 +322,7 @@ class PodGroups:
         return label.string() if label else None
 
     def _replica(self, key: str, replica: Field | None) -> str:
-        """v1alpha1 has a separate group for each replica key."""
+        """Return the key of the group for a ``podGroupReplicaKey``. v1alpha1 has one for each, which is added here."""
         if replica is None:
             return key
         name = f"{key}/{replica.string()}"
@@ -313,6 +343,7 @@ class PodGroups:
                 roots[name] = _missing("CompositePodGroup", parents[name]) if stated else None
                 continue
             self.children.setdefault(parents[name], []).append(name)
+            # After as many steps up as a tree may have levels, no ancestor may be left.
             above = name
             for _ in range(MAX_LEVELS):
                 above = parents.get(above, "")
@@ -321,11 +352,12 @@ class PodGroups:
         return roots
 
     def _composite(self, name: str, hold: Reason | None) -> None:
+        """Add the tree below a top CompositePodGroup as one gang."""
         root = self.composites[name]
         tree = _Tree()
         short = self._descend(name, tree)
         tree.hold = hold or short
-        if short:  # its other pods wait all the same
+        if short:  # no child was kept, but the pods below the root still belong to the gang
             active = [pod for pod in tree.pods if pod.is_active]
             tree.parts = split_by_shape(root.name, active, None, self.builder.shapes)
         self._find_units(name, name, tree.parts)
@@ -354,6 +386,7 @@ class PodGroups:
                 tree.parts += parts
                 tree.composites += composites
                 ready.append(group.name)
+        # A composite that is not complete contributes nothing, so take back what its children have added.
         if len(ready) < least:
             del tree.composites[first_composite:], tree.parts[first_part:]
             return self._too_few_children(name, len(ready), least)
@@ -380,12 +413,18 @@ class PodGroups:
             children = self.children.get(name, [])
             least = least_of(composite.spec.need("schedulingPolicy", "basic or gang"), "minGroupCount")
             spare_children = len(children) - least
+            # A composite has ended once more children have ended than it can spare.
             return 0 <= spare_children < sum(map(self._has_ended, children))
         return _most_after_success(group.pods, group.least) is not None
 
     def _leaf(self, group: Group) -> tuple[list[Part], list[CompositeGroup]]:
-        """Any minCount of unequal pods are enough, so they become a composite with one child for each pod."""
+        """Return the parts of a PodGroup within a tree, and the composite that joins them if its pods differ.
+
+        Any minCount of its pods are enough, whatever their shapes. A minimum for each shape cannot say that, so unequal
+        pods become a composite with one child for each pod.
+        """
         parts, composites = leaf_group(group.name, group.members, group.least, group.near, self.builder.shapes)
+        # Equal pods are a single part already. If all pods are needed, or they are too many, keep one part per shape.
         if not composites or not group.least < pod_count(group.members) <= MAX_SINGLE_PODS:
             return parts, composites
         singles = [(part, one) for part in parts for pod in part.pods for one in replicas(pod)]
@@ -404,7 +443,7 @@ class PodGroups:
         return [pod for child in self.children.get(name, ()) for pod in self._pods_below(child)]
 
     def _find_units(self, name: str, gang: str, parts: Sequence[Part]) -> None:
-        """Record the highest groups with ``disruptionMode: all``."""
+        """Record the highest groups with ``disruptionMode: all``. The pods below one are preempted together."""
         if is_disrupted_whole(self._source(name).spec.get("disruptionMode")):
             below = self._pods_below(name)
             names = {pod.full_name for pod in below}
@@ -420,6 +459,7 @@ class PodGroups:
             self.units.append(DisruptionUnit(tuple(bound), is_composite))
 
     def _note_order(self, gang: str, parts: Sequence[Part]) -> None:
+        """Record a gang's waiting pods by age, if they are in different parts or one has a nominated node."""
         pods = [(pod, part.name) for part in parts for pod in part.pods if pod.is_waiting and not pod.is_template]
         pods.sort(key=lambda entry: (entry[0].created or 0, entry[0].number))
         order = tuple((name, pod.nominated_node) for pod, name in pods)
@@ -452,6 +492,9 @@ class PodGroups:
         minimum: int | None = None,
         near: tuple[TopologyConstraint, ...] = (),
     ) -> None:
+        """Pass a gang to the builder. ``spec`` states its priority, and is None if its PodGroup is missing."""
+        # From Kubernetes 1.37, a group has a priority of its own, which its pods must match. Any other group that
+        # states none takes that of its first pod.
         priority = self.builder.priorities.value(spec, *(pod.spec for pod in tree.pods[:1]))
         if isinstance(source, Object) and has_own_priority(source):
             priority = self.builder.priorities.value(spec)
@@ -473,7 +516,10 @@ class PodGroups:
 
 
 def _most_after_success(pods: Sequence[Pod], least: int) -> int | None:
-    """Return the most pods that a group can still have, if so many have succeeded that this is below its minimum."""
+    """Return the most pods that a group can still have, if so many have succeeded that this is below its minimum.
+
+    Return None if it can still reach its minimum, if nothing has succeeded, or if a pod's workload is not known.
+    """
     active = pod_count(pod for pod in pods if pod.is_active)
     if active >= least or not all(pod.workload for pod in pods):
         return None
@@ -483,7 +529,7 @@ def _most_after_success(pods: Sequence[Pod], least: int) -> int | None:
 
 
 def _left_behind(pods: Sequence[Pod], least: int) -> Reason | None:
-    """Return why the last pods of a group are never bound."""
+    """Return a hold for waiting pods whose group can never reach its minimum again, or None."""
     most = _most_after_success(pods, least)
     if most is None or not any(pod.is_waiting for pod in pods):
         return None
