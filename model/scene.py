@@ -7,6 +7,9 @@ function gets an empty `Scene` for each state, and fills it in:
     scene.gang("app1", minimum=3)
     scene.pods("app1", "n1", running=1, placeholder=2)
 
+A gang is a group of pods that run together. There is one resource, and capacities, quotas and sizes count its *units*.
+A ``status`` is free text to show with its node, queue or gang. An `Illustration` has the scenes of a whole run.
+
 A scene has only such facts, and no layout. `model.results.display.strips` draws it.
 """
 
@@ -18,7 +21,7 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 Name: TypeAlias = str | tuple[str, ...]
-"""An element of a sort, any other text, or several of them, such as a queue and a job."""
+"""A name, such as that of a spec's element ``app1``, or a tuple of names, such as those of a queue and a job."""
 
 
 class PodState(enum.Enum):
@@ -26,10 +29,14 @@ class PodState(enum.Enum):
 
     RUNNING = "running"
     PLACEHOLDER = "placeholder"
+    """It holds room for a real pod of its gang."""
     TENTATIVE = "tentative"
+    """It is placed, but not yet bound."""
     VICTIM = "victim"
+    """It is chosen for eviction."""
     LEAVING = "leaving"
     NOMINATED = "nominated"
+    """It waits for one particular node."""
     PENDING = "pending"
 
     @property
@@ -72,7 +79,7 @@ class Gang:
 
 @dataclass(frozen=True, slots=True)
 class Pods:
-    """``count`` pods of ``size`` units each."""
+    """``count`` pods of ``size`` units each. ``node`` is None if the picture puts them on no node."""
 
     gang: Name
     node: Name | None
@@ -91,7 +98,10 @@ class Scene:
     all_pods: list[Pods] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     values: dict[str, str] = field(default_factory=dict)
-    """By name, the variables of a variation that its picture does not draw."""
+    """By name, the values of variables that the picture does not draw, and that are listed below it instead.
+
+    They are those that the violated property reads, and those that a variation (a changed copy of a spec) has added.
+    """
 
     def node(self, name: Name, capacity: int, *, rack: str = "", status: object = "") -> None:
         """Add a node or an instance with room for ``capacity`` units."""

@@ -5,8 +5,20 @@ published schemas in ``gangproof/schemas`` are generated from the same types, wi
 For example, ``gangproof check --json`` prints a `VerdictJson`, which has a `PropertyJson` for each property, and a
 violated one has a `TraceJson`.
 
-The types follow the order traces, checks, searches over parameters, proofs, and explanations. After a change, run
-``make generated ONLY=schemas``.
+A *spec* describes a state machine. The docstrings below use these words:
+
+    sort        a finite type, such as Job, whose values are its *elements*. Its *size* is their number.
+    cell        one variable at one index, such as ``held[job1]``
+    call        an action with its arguments. It is *enabled* if its guard is true, and *fires* when a step takes it.
+    conjunct    one of the conditions of a guard, all of which must be true
+    lasso       a run that ends in a loop, which is the counterexample to a liveness property
+    variation   a changed copy of a spec
+    mutant      a spec with one deliberate fault, which some property should notice
+    set         one value for each parameter of the spec. A *scope* is a set that the spec declares by name.
+    lemma       an invariant that a proof by induction uses besides the property
+    open        said of a parameter for which a proof covers a range of values, and not only the given one
+
+After a change, run ``make generated ONLY=schemas``.
 """
 
 # No postponed annotations: on Python 3.14, msgspec cannot resolve those that another module inherits.
@@ -25,6 +37,10 @@ class SpecJson(TypedDict):
     parameters: Mapping[str, Any]
 
 
+# ---- Traces: a run, and why it violates a property
+
+
+# A base with total=False makes its key optional in the types that inherit it.
 class _Fault(TypedDict, total=False):
     fault: str
 
@@ -118,6 +134,11 @@ class TraceJson(TypedDict):
     evidence: EvidenceJson | None
 
 
+# ---- Checks: the verdicts of one search, and what it never exercised
+
+
+# A main property is one that the spec marks as its point. Its parts are step properties that state some of its promise.
+# A property of kind sometimes is a goal, which holds if some reachable state satisfies it.
 class MainJson(TypedDict):
     """A main property. Its verdict includes its parts. If one of kind sometimes holds, it can happen."""
 
@@ -202,6 +223,8 @@ class BrokenJson(TypedDict):
     trace_length: int | None
 
 
+# The mutation analysis. not_asked has the properties that fail without any mutation, and unchanged the mutants that
+# have the same states and step counts as the spec. budget names the limit that was reached.
 class VacuityJson(TypedDict):
     """unbroken properties survive every mutant. undecided ones had survived when a limit was reached."""
 
@@ -267,6 +290,11 @@ class WalksJson(SpecJson, TraceJson):
     compile_seconds: float
 
 
+# ---- Searches over parameters, and proofs
+
+
+# The induction assumed the property for k states. real is false if state has only some cells and sums, whose values may
+# contradict each other. "For any size" means a proof that covers every size of the sorts, and not one machine.
 class InductionFailureJson(TypedDict):
     """A state that satisfies the properties and lemmas, from which call leads to a violation. It may be unreachable.
 
@@ -334,6 +362,7 @@ class SmallValuesJson(TypedDict):
     violated: list[str]
 
 
+# A draw is a set that the checker picks itself, to look for faults beyond the declared scopes.
 class DrawsJson(TypedDict):
     """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
 
@@ -445,6 +474,7 @@ class CertificateStatusJson(TypedDict):
     older_file_remains: bool
 
 
+# `model.results.proof.Proof` explains the keys.
 class ProofJson(SpecJson, TraceJson):
     """The properties that hold in runs of any length."""
 
@@ -492,6 +522,10 @@ class CertificateJson(TypedDict):
     any_size: AnySizeJson | None
 
 
+# ---- Explanations: why a call is enabled in a state, or is not
+
+
+# compared shows the values of a comparison, as in "2 < 2". left_out counts the subexpressions that are not listed.
 class PartJson(TypedDict):
     """An expression with its value, and the subexpressions that determine it."""
 
@@ -531,6 +565,10 @@ class EnablingJson(TypedDict):
     choices: ChoicesJson | None
 
 
+# ---- Conformance: whether the records of a real system's log are a run of the spec
+
+
+# `model.conform.answer.Divergence` explains the keys.
 class DivergenceJson(TypedDict):
     """The first record that no run explains, and the steps that the spec allows there."""
 
@@ -542,6 +580,10 @@ class DivergenceJson(TypedDict):
     seen: dict[str, list[str]]
     fault: str | None
     nearest: str | None
+
+
+# ---- Slices. A slice is an abstraction that drops variables of a spec and allows more steps. Each step of the full
+# spec must be a step of the slice, or a stutter, which leaves the slice's state as it is.
 
 
 class TransitionJson(TypedDict):
@@ -570,6 +612,9 @@ class RefinementJson(TypedDict):
     stutters: int
     seen_as: dict[str, list[str]]
     first_bad: BadStepJson | None
+
+
+# ---- The mutants that a spec lists. One is caught if its property holds without the fault, and is violated with it.
 
 
 class _OptionalTrace(TypedDict, total=False):

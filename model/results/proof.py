@@ -11,7 +11,15 @@ k-induction assumes the property for the last ``k`` states. A proof is about one
 `proof_extent` says which parameters it covers. A true property may still say nothing, so a `Proof` also lists the
 actions and premises that were never seen. An *excuse* is the spec's statement that it expects this.
 
-These are plain records. The provers in `model.prove` fill them, and ``to_json`` gives the output of ``--json``.
+A *sort* is a finite type, such as Job, and the *sizes* are the numbers of elements of the sorts. A proof *for any
+value* also leaves numeric parameters open. A *cell* is one variable at one index, such as ``held[job1]``. A *clause*
+is a disjunction, kept as a tuple of `Node`s, which are expressions without quantifiers. The *premise* of a property is
+the condition of its ``implies``, and a *case* is a state or step in which that is true. A *certificate* is a file with
+which a proof can be checked again.
+
+The module also has `Notice` and `EarlyVerdict`, which mark lines of progress while a prover runs.
+
+The results are plain records. The provers in `model.prove` fill them, and ``to_json`` gives the output of ``--json``.
 """
 
 from __future__ import annotations
@@ -53,7 +61,10 @@ if TYPE_CHECKING:
 
 
 def assumptions(proved: Collection[str]) -> tuple[str, ...]:
-    """The built-in properties about faulty steps that are not among ``proved``."""
+    """Return those of `values_in_range` and `one_write_per_cell` that are not among ``proved``.
+
+    A step that violates one of these has no successor, so the other properties say nothing about what would follow it.
+    """
     return tuple(name for name in NO_FAULT if name not in proved)
 
 
@@ -134,7 +145,7 @@ class Blocked:
     sizes: Mapping[str, int] = field(default_factory=dict, kw_only=True)
     """For any size, an estimate of the size parameters that the state needs."""
     needed: str | None = field(default=None, kw_only=True)
-    """The built-in property that ``call`` violates, if the proof fails only for want of that."""
+    """The built-in property that ``call`` violates, if the proof fails only because that one is not proved."""
     is_real: bool = field(default=True, kw_only=True)
     """False if ``state`` has only some cells and sums, whose values may contradict each other."""
     parameters: Mapping[str, Any] = field(default_factory=dict, kw_only=True)
@@ -256,7 +267,7 @@ class Subject(Protocol):
 
     @property
     def machine(self) -> Machine:
-        """It has the actions of all sizes."""
+        """The machine, with every action that the spec has at any of the sizes."""
 
     def extent(self) -> AnySize:
         """The sizes and values that a proof about ``machine`` covers."""
@@ -273,7 +284,7 @@ class CertificateStatus:
 
     @property
     def warning(self) -> str | None:
-        """That it is not written, why, and whether an older file is still there."""
+        """A sentence that says why the certificate is not written, or None if it is written."""
         if self.problem is None:
             return None
         older = ". An older file is still there, which is not from this run" if self.has_older_file else ""
@@ -320,7 +331,10 @@ class Proof:
     not_seen_to_fire: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The actions that have no excuse, and that no searched run takes."""
     without_case: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
-    """The properties with a premise that no searched run makes true. Excused ones count if they are main, or most."""
+    """The properties with a premise that no searched run makes true.
+
+    An excused one is listed only if it is a main property, or if more than half of all properties have such a premise.
+    """
     left_out_violated: Mapping[str, Search] = field(default_factory=dict, kw_only=True, repr=False)
     """For any size, the unselected properties of which a search came across a violation."""
     known_violations: frozenset[str] = field(default=frozenset(), kw_only=True, repr=False)
@@ -358,6 +372,7 @@ class Proof:
             found.add(Outcome.VACUOUS)
         worst_first = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
         worst = next((outcome for outcome in worst_first if outcome in found), Outcome.HOLDS)
+        # `earned` turns HOLDS into UNKNOWN if a warning puts the spec in doubt.
         return earned(worst, self.warnings)
 
     @property
@@ -367,7 +382,10 @@ class Proof:
 
     @property
     def assumes(self) -> tuple[str, ...]:
-        """Those of `values_in_range` and `one_write_per_cell` that have no row and no proof. No HOLDS rests on them."""
+        """Those of `values_in_range` and `one_write_per_cell` that are not in ``claimed`` and have no proof.
+
+        No HOLDS rests on them.
+        """
         return assumptions([*(verdict.name for verdict in self.properties), *self.proved_built_in])
 
     @property
@@ -376,6 +394,7 @@ class Proof:
         violated = [
             verdict for verdict in self.properties if verdict.outcome is Outcome.VIOLATED and verdict.trace is not None
         ]
+        # A violated verdict is false. `as_finding` returns a true copy, so that ``if proof.first_violation`` works.
         return as_finding(min(violated, key=lambda verdict: len(verdict.trace or ()), default=None))
 
     @property
@@ -385,7 +404,7 @@ class Proof:
 
     def __getitem__(self, name: str) -> Claimed:
         """The answer for one property. KeyError if there is none of that name."""
-        property_named(self.spec, self.properties, name)
+        property_named(self.spec, self.properties, name)  # raises the KeyError, with the known names
         return next(claim for claim in self.claimed if claim.verdict.name == name)
 
     def to_json(self) -> ProofJson:

@@ -10,6 +10,16 @@ warning puts it in doubt, and VACUOUS if an action never fires. `Verdict.outcome
 
 A *scope* is one set of values for the spec's parameters. A verdict about several has each in ``scopes``, and takes each
 property's verdict from the one that decides it: see `merging`. The words of an answer are in `headline`.
+
+Other words:
+
+    goal         a property of kind ``sometimes``, which holds if some reachable state satisfies it
+    case         a state or step in which the premise of a property's ``implies`` is true
+    excuse       the spec's statement that an action need not fire, or that a property need not have a case
+    variation    a user's changed copy of a spec. It *inherits* the violations that the unchanged spec has too.
+    draws        sets of parameter values that the checker picks itself, besides the declared scopes
+    slip         a warning about the spec, such as a likely mistake in it
+    out of date  said of a machine that was built in a notebook, and differs from what the notebook's cells say
 """
 
 from __future__ import annotations
@@ -43,7 +53,7 @@ AS_WRITTEN = "holds as written, but see"
 """How the reason of a `doubted` verdict begins."""
 
 OUT_OF_DATE = "out of date: "
-"""How it begins if the machine differs from the cells of its notebook."""
+"""How the reason begins if the machine differs from the cells of its notebook."""
 
 STOPS_AT_INVALID_STEP = "it fails only in runs that stop at an invalid step; correct that step first"
 """The reason of a liveness property that is unknown although the search is complete."""
@@ -85,8 +95,9 @@ class PropertyVerdict(Displayed):
     missing_actions: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     """For a stuck run at sizes that a search has chosen, the actions that fire at the given sizes but not there."""
     doc: str = field(default="", kw_only=True, repr=False, compare=False)
+    """The docstring of a property with a trace. It is kept here because a result is printed without its machine."""
     file: str = field(default="", kw_only=True, repr=False, compare=False)
-    """The docstring of a property with a trace, and where it is declared. A result is printed without its machine."""
+    """Where such a property is declared."""
     is_varied: bool = field(default=False, kw_only=True, repr=False, compare=False)
     """Whether the trace is a run of a user's variation, to which the rules of the design may not apply."""
     is_finding: bool = field(default=False, kw_only=True, repr=False, compare=False)
@@ -125,7 +136,7 @@ class MainVerdict:
 
     @property
     def word(self) -> str:
-        """The verdict for a reader, to whom a goal that "holds" would sound as if it were good."""
+        """The verdict as it is printed. A reached goal "can happen", since "holds" would sound as if that were good."""
         if self.result.outcome is Outcome.HOLDS and self.result.kind == "sometimes":
             return "can happen"
         return "no case" if self.result.how == DOES_NOT_APPLY else self.result.outcome.value
@@ -158,6 +169,7 @@ def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
     slip = first_doubt(slips)
     if slip is None or verdict.outcome is not Outcome.HOLDS:
         return verdict
+    # The reason quotes only what the warning has before its first colon.
     return replace(verdict, outcome=Outcome.UNKNOWN, how=f"{AS_WRITTEN} {slip.partition(': ')[0]}")
 
 
@@ -181,11 +193,13 @@ def leading_violation(
 ) -> PropertyVerdict | None:
     """Return the violation to show first, which is that of a ``main`` property if there is one.
 
-    An ``inherited`` or a known one must not hide what the user has broken. Nor must a cluster in which nothing fits.
+    Three kinds come after all others, so that they do not hide what the user has broken: ``inherited`` ones, those that
+    the spec marks as known, and stuck runs at sizes where some actions never fire, as in a cluster where nothing fits.
     """
     leading = {name for claim in main for name in claim.parts}
 
     def rank(result: PropertyVerdict) -> tuple[object, ...]:
+        # The least rank wins, and False is less than True.
         hides_others = result.name in inherited, result.is_known, bool(result.missing_actions)
         return *hides_others, result.name not in leading, trace_rank(result)
 
@@ -294,7 +308,7 @@ class Verdict:
     selected: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The properties that the option ``only`` asked for."""
     left_out: tuple[PropertyVerdict, ...] = field(default=(), kw_only=True, repr=False)
-    """The verdicts of the others, which do not count."""
+    """The verdicts of the properties that are not ``selected``. They do not count for the outcome."""
     own_properties_hold: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The properties of a variation, if they hold and only inherited parts are vacuous."""
     inherited_violations: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
@@ -302,11 +316,14 @@ class Verdict:
     scopes: tuple[ScopeVerdict, ...] = field(default=(), kw_only=True, repr=False)
     """With the option ``scopes``, the verdicts of which this one is merged."""
     unchecked_scopes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
-    """Without that option, the names of the scopes that the spec declares."""
+    """Without the option ``scopes``, the names of the scopes that the spec declares."""
     draws: Draws | None = field(default=None, kw_only=True, repr=False)
     """With the option ``draws``, what it has explored. The smallest set with a fault is the last of ``scopes``."""
     ranges: Covered | None = field(default=None, kw_only=True, repr=False)
-    """If a parameter has a range, the sets that were searched. ``scopes`` then has those that were checked plainly."""
+    """If a parameter has a range, the sets of values that were searched.
+
+    ``scopes`` then has only the few that were also checked one by one.
+    """
     assumption: str = field(default="", kw_only=True, repr=False)
     """The text of the option ``assume``. The verdict says nothing about the sets for which it is false."""
     about: str = field(default="", kw_only=True, repr=False, compare=False)
@@ -331,6 +348,7 @@ class Verdict:
         """Return the scope from which a merged verdict has taken ``result``."""
         if result is None:
             return None
+        # A finding is a copy, made by `as_finding`. Compare by identity, as scopes may have equal verdicts.
         original = self[result.name] if result.is_finding else result
         return next((part for part in self.scopes if any(original is own for own in part.verdict.properties)), None)
 
@@ -366,6 +384,7 @@ class Verdict:
     @property
     def caution(self) -> str:
         """A sentence for the headline, if most properties or a selected one hold merely because they have no case."""
+        # DOES_NOT_APPLY is the reason of an excused property without a case. A result is true if it holds.
         caseless = [result.name for result in self.properties if result and result.how == DOES_NOT_APPLY]
         checked = (*self.properties, *self.left_out)
         count = sum(result.how == DOES_NOT_APPLY for result in checked)
@@ -399,13 +418,17 @@ class Verdict:
     def outcome(self) -> Outcome:
         """The worst of all: violated, unknown, vacuous, holds."""
         found = {result.outcome for result in self.properties}
+        # The properties that had survived every mutant so far when the mutation analysis ran out of its budget.
+        # The accepted ones need no mutant that violates them.
         undecided = self.vacuity and set(self.vacuity.undecided) - set(self.vacuity.accepted)
         if not self.coverage.complete or undecided or self.never_entered is None:
             found.add(Outcome.UNKNOWN)
+        # Only a complete search shows that something never happens.
         if self.coverage.complete and (self.never_fired or self.never_entered or self.loose_ends):
             found.add(Outcome.VACUOUS)
         if self.strict and self.unseen is not None and self.unseen.unfinished is not None:
             found.add(Outcome.UNKNOWN)
+        # `earned` turns HOLDS into UNKNOWN if a warning puts the spec in doubt.
         return earned(worst_of(found), self.warnings)
 
     @property
@@ -419,6 +442,7 @@ class Verdict:
     @property
     def leading_violation(self) -> PropertyVerdict | None:
         """The violation to show first. One that is known, or that a variation has only inherited, comes last."""
+        # If a declared scope has a fault, the properties that only a draw violates come last too, like inherited ones.
         further = self.draws.further if self.draws else ()
         return as_finding(leading_violation(self.properties, (*self.inherited_violations, *further), self.main))
 

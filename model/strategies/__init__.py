@@ -1,7 +1,10 @@
-"""Hypothesis strategies: random machines, to hold engines against `model.semantics`.
+"""Hypothesis strategies: random state machines, for tests that compare an engine with `model.semantics`.
 
-@given(machines())
-def test_my_engine(machine: Machine) -> None: ...
+    @given(machines())
+    def test_my_engine(machine: Machine) -> None: ...
+
+`live_machines` adds liveness properties, and `machines_with_recurrence` adds properties of kind ``finitely_often``.
+`wide_machines` has more of the constructs that an export or a proof may get wrong.
 """
 
 from model.strategies.liveness import live_machines, machines_with_recurrence

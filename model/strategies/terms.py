@@ -7,6 +7,19 @@ drawn comparison may be ``lambda symbols: held[symbols["a"]] < 2``.
 
 `integer` and `boolean` list the makers that the scope allows, and pick one. A maker that is listed several times is
 picked more often: reads of variables are, since an expression of constants tests little. ``depth`` bounds the nesting.
+
+A *sort* is a finite type, such as App. A *symbol* stands for one of its elements, as an action's parameter or the
+variable of a quantifier does. A *maker* takes a `Scope` and a depth, and returns a term. The scope makes the random
+choices (``pick``, ``chance`` in percent), and says what may be used at this place:
+
+    names, named(sort)   the symbols that are bound. ``inside`` binds another, and ``fresh`` gives an unused name.
+    readable(kind)       the variables of a kind whose indices those symbols can fill. ``range`` means integers.
+    tables               the constants with an index
+    numbers              the names of the integers that the action has chosen with ``choose``
+    actions              the actions that may be tested with ``machine.enabled``
+    in_step              whether this is a property of a step, which may read the next state with ``after``
+    wide                 whether to draw the further constructs of `wide_machines`
+    guards               conditions that were drawn earlier, each with the symbols that it needs
 """
 
 from __future__ import annotations
@@ -82,6 +95,7 @@ def read_of(scope: Scope, variable: Declared) -> Term:
 
 
 def _lookup(scope: Scope, depth: int) -> Term:
+    """An entry of a constant table."""
     table = scope.pick([table for table in scope.tables if all(scope.named(sort) for sort in table.sorts)])
     names = scope.indices(table.sorts)
     return lambda symbols: table[index_of(symbols, names)]
@@ -91,6 +105,7 @@ def _arithmetic(scope: Scope, depth: int) -> Term:
     operator = scope.pick("+-*/%")
     left = integer(scope, depth)
     if operator in "/%":
+        # The divisor is a positive constant, so no term divides by zero.
         divisor = scope.draw(st.integers(1, 3))
         if operator == "/":
             return lambda symbols: left(symbols) // divisor
@@ -104,12 +119,14 @@ def _arithmetic(scope: Scope, depth: int) -> Term:
 
 
 def _product(scope: Scope, depth: int) -> Term:
+    """A product of two terms. `_arithmetic` draws these too, and this maker makes them more frequent."""
     left = integer(scope, depth)
     right = integer(scope, depth)
     return lambda symbols: left(symbols) * right(symbols)
 
 
 def _named(scope: Scope, depth: int) -> Term:
+    """A term inside ``let``."""
     value = integer(scope, depth)
     return lambda symbols: let(value(symbols))
 
@@ -120,6 +137,7 @@ def _ite(scope: Scope, depth: int) -> Term:
 
 
 def _aggregate(scope: Scope, depth: int) -> Term:
+    """A sum, count, minimum or maximum over one sort, or sometimes over two."""
     kind = scope.pick(("sum", "count", "min", "max"))
     sort, name = scope.pick(scope.sorts), scope.fresh()
     inner = scope.inside(name, sort)
@@ -161,11 +179,12 @@ def boolean(scope: Scope, depth: int) -> Term:
 
 
 def _usable_guards(scope: Scope) -> list[tuple[Names, Term]]:
+    """The earlier guards for which a symbol of each sort that they need is bound here."""
     return [(names, term) for names, term in scope.guards if all(map(scope.named, names.values()))]
 
 
 def _shared_guard(scope: Scope, depth: int) -> Term:
-    """An earlier guard as a helper: for other elements, and perhaps inside quantifiers or a larger condition."""
+    """An earlier guard, used again with the symbols that are bound here, as a spec would call a helper function."""
     names, guard = scope.pick(_usable_guards(scope))
     arguments = {name: scope.pick(scope.named(sort)) for name, sort in names.items()}
 
@@ -179,7 +198,7 @@ def _shared_guard(scope: Scope, depth: int) -> Term:
 
 
 def compare_shares(scope: Scope, depth: int) -> Term:
-    """A comparison of two fractions, which lowers to products."""
+    """A comparison of two fractions, which the language turns into a comparison of products."""
     left = integer(scope, depth)
     right = integer(scope, depth)
     totals = scope.pick(((2, 3), (3, 2), (1, 2)))
@@ -227,6 +246,7 @@ def _read_boolean(scope: Scope, depth: int) -> Term:
 
 
 def _is_member(scope: Scope, depth: int) -> Term:
+    """A test of an enum variable against one or two of its members."""
     variable = scope.pick(scope.readable(enum.Enum))
     read, members = read_of(scope, variable), list(variable.domain)
     if scope.chance(20):
@@ -238,6 +258,7 @@ def _is_member(scope: Scope, depth: int) -> Term:
 
 
 def _compare_elements(scope: Scope, depth: int) -> Term:
+    """A comparison of two symbols of one sort. Only an ordered sort has ``<``."""
     sort = scope.pick([candidate for candidate in scope.sorts if len(scope.named(candidate)) > 1])
     left, right = scope.draw(st.permutations(scope.named(sort)))[:2]
     operators = ("==", "!=", "<", "<=", ">", ">=") if scope.machine.sorts[sort].ordered else ("==", "!=")
@@ -246,6 +267,7 @@ def _compare_elements(scope: Scope, depth: int) -> Term:
 
 
 def _connective(scope: Scope, depth: int) -> Term:
+    """And, or, not, or an implication, for which ">" stands."""
     kind = scope.pick("&|~>")
     left = boolean(scope, depth)
     if kind == "~":
@@ -259,7 +281,7 @@ def _connective(scope: Scope, depth: int) -> Term:
 
 
 def negation(value: Any) -> Any:
-    """``~value``; two constants that were compared gave a Python bool, and ``~`` of that is a number."""
+    """Negate a condition. A comparison of two constants is a Python bool, of which ``~`` would make a number."""
     return ~value if isinstance(value, Expr) else not value
 
 
@@ -271,6 +293,7 @@ def _quantified(scope: Scope, depth: int) -> Term:
 
 
 def _first(scope: Scope, depth: int) -> Term:
+    """Whether a symbol is the first element of its ordered sort that satisfies a random condition."""
     name = scope.pick([name for name, sort in scope.names.items() if scope.machine.sorts[sort].ordered])
     bound = scope.fresh()
     body = boolean(scope.inside(bound, scope.names[name]), depth)
@@ -278,6 +301,7 @@ def _first(scope: Scope, depth: int) -> Term:
 
 
 def _enabled(scope: Scope, depth: int) -> Term:
+    """Whether an action is enabled, either for symbols that are bound here or for any arguments."""
     action = scope.pick(scope.actions)
     wanted = [type(parameter) for parameter in _parameters(scope, action) if isinstance(parameter, Sort)]
     machine = scope.machine

@@ -1,7 +1,11 @@
 """Nodes, queues, gangs and placements, shared by the schedulers, the solver and the validator.
 
-Amounts are integers. A topology domain is a set of nodes that agree on some labels. Volcano's HyperNodes become one
-label per tier, so every system's topology is the same rule. `features` lets an engine state which rules it supports.
+A gang is a group of pods that must be placed together. Amounts of resources are integers.
+
+A topology domain, such as a rack, is a set of nodes that agree on some labels. Volcano describes its network as a tree
+of HyperNodes. Each tier of that tree becomes one label, so the topology of every scheduler follows the same rule.
+
+With the module `features`, a scheduler or the solver states which rules it supports, so that none is ignored silently.
 """
 
 from reference.cluster.budgets import DisruptionBudget

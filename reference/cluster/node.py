@@ -4,6 +4,9 @@ A pod's side of these rules is one `Constraints` value, which equal pods share, 
 for each node. For example, a pod with the nodeSelector ``pool=gpu`` and no toleration is not admitted by a node with
 that label and the taint ``nvidia.com/gpu:NoSchedule``. `Node.why_not` says so in words.
 
+A `Node` also has its capacity, and knows how much of it is left for the *pods of the queues*, which are those that the
+modelled scheduler manages. Other pods, such as those of another scheduler, only occupy room.
+
 The rules are those of the Kubernetes scheduler's NodeResourcesFit, TaintToleration and NodeAffinity filters
 (documentation: "Assigning Pods to Nodes", "Taints and Tolerations").
 """
@@ -22,7 +25,7 @@ from reference.cluster.resources import NOTHING, PODS, Resources
 
 _INTEGER: Final = re.compile(r"[+-]?0*[0-9]{1,19}", re.ASCII)
 DEVICE: Final = 1000
-"""One device, in thousandths."""
+"""The amount that is one whole device, such as a GPU. Devices are counted in thousandths."""
 
 
 NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
@@ -95,7 +98,10 @@ class Requirement:
     operator: Operator
     values: tuple[str, ...] = ()
     origin: str = field(default="", kw_only=True)
-    """What it stands for, such as a device selector, if the user has not written it as node affinity."""
+    """Empty if the user has written it as node affinity. Otherwise it names the rule from which it was derived.
+
+    For example, a volume or a device selector that limits a pod to some nodes becomes a requirement.
+    """
 
     def matches(self, labels: Mapping[str, str]) -> bool:
         """Whether a node with ``labels`` satisfies the requirement."""
@@ -110,6 +116,7 @@ class Requirement:
             case Operator.NOT_IN:
                 return not present or labels[self.key] not in self.values
             case Operator.GT | Operator.LT:
+                # These need exactly one value, and both it and the node's label must be integers.
                 texts = [labels.get(self.key, ""), *self.values]
                 if len(texts) != 2 or not all(map(_is_integer, texts)):
                     return False
@@ -150,22 +157,32 @@ class Constraints(_Hashed):
 
 @functools.lru_cache(maxsize=1024)
 def interned(constraints: Constraints) -> Constraints:
-    """Tables are keyed by constraints, and identical keys are found faster than equal ones."""
+    """Return the first equal value that the cache still has, so that equal constraints are one object.
+
+    Dictionaries are keyed by constraints, and identical keys are found faster than equal ones.
+    """
     return constraints
 
 
 ASSIGNED_NODE: Final = "gangproof.dev/host"
-"""Selects the node that Kueue has assigned. A spread or an affinity must not see a hostname label that a node lacks."""
+"""A label of our own, by which a pod's nodeSelector names the node that Kueue has assigned to it.
+
+The hostname label cannot serve: a node may lack it, and a spread or an affinity would notice if we added it.
+"""
 ANYWHERE = interned(Constraints())
 CORDON: Final = Taint("node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCHEDULE)
 """A pod that tolerates this taint may run on a cordoned node."""
 OWN_AFFINITY: Final = "required node affinity"
 _Obstacle = str | tuple[str, str] | Constraints | Taint | None
-"""A sentence, a pair of a nodeSelector, the constraints whose affinity terms fail, or a taint."""
+"""What keeps a pod off a node, or None if nothing does.
+
+It is the sentence for a cordoned node, the key and value of a nodeSelector that the node lacks, the constraints whose
+affinity terms all fail, or a taint that is not tolerated.
+"""
 
 
 class _Available:
-    """A slot like that of ``_Hashed``."""
+    """A slot that caches `Node.available`. It is no field, so it is neither compared nor stored."""
 
     __slots__ = ("_available",)
     _available: Resources
@@ -225,7 +242,10 @@ class Node(_Available):
         return self.admits(constraints) and self.counted(request).fits_in(self.capacity)
 
     def _obstacle(self, constraints: Constraints, ignores_taints: bool = False) -> _Obstacle:
-        """A rule is returned as it is, because most callers need no text."""
+        """Return the first rule that excludes the pod: the cordon, its nodeSelector, its node affinity, or a taint.
+
+        ``ignores_taints`` skips the cordon too. The rule is not put into words here, because most callers need no text.
+        """
         if not (
             self.schedulable
             or ignores_taints
@@ -259,7 +279,11 @@ class Node(_Available):
         return f"taint {taint_text(obstacle)} is not tolerated" if isinstance(obstacle, Taint) else obstacle
 
     def unmet_affinity(self, constraints: Constraints) -> str:
-        """Name what the affinity terms that exclude this node stand for: a claim, if the pod's own are met."""
+        """Name the rule to blame, for constraints whose affinity terms exclude this node.
+
+        If some term fails only in derived requirements, the affinity that the user wrote is met. The answer is then the
+        ``origin`` of the first of them, such as a volume claim. Otherwise it is the pod's own affinity.
+        """
         for term in constraints.affinity_terms:
             origins = [requirement.origin for requirement in term if not requirement.matches(self.labels)]
             if origins and all(origins):

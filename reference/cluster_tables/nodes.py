@@ -5,8 +5,13 @@
     n2    8           0               drained  a
 
 ``node_columns`` knows what such names mean. This module settles the columns whose meaning depends on the others, or on
-their cells, and then ``node_rows`` reads each row. Any other column becomes a label, such as ``rack``, and is judged by
-the rule of ``unread_columns``.
+their cells, and then ``node_rows`` reads each row. Any other column becomes a label, such as ``rack``. Unless it is
+listed as harmless or a job selects nodes by it, it puts the answer in doubt: see ``unread_columns``.
+
+A column's `Meaning` has a *role*, such as TOTAL, USED or FREE, and a *key*, which is the resource or the label. A
+column is *mapped* if the user has given its meaning with ``--column``. The `RowReader` holds the *sheet* (the header
+and the cells) and the meanings, which the ``_settle`` functions change in place. It also collects *doubts*, which
+say that some nodes may have another amount of room than was read.
 """
 
 from __future__ import annotations
@@ -44,11 +49,14 @@ from reference.simulation.traces.lookalikes import resource_column_like
 from reference.simulation.traces.machine import named_nodes
 
 _MOST_GPUS: Final = 16 * DEVICE
-"""A last row with more than this may be the total."""
+"""16 GPUs, in thousandths. A last row with more is unlikely to be a node, and may be the total of the others."""
 
 
 def read_nodes(file: str, text: str, columns: Mapping[str, str]) -> NodeTable:
-    """``columns`` is the user's mapping, without its prefix. Raises InputError."""
+    """Return the nodes in ``text``, the content of ``file``. Raises InputError.
+
+    ``columns`` has the user's ``--column`` options, from field to column, without the ``nodes.`` before each field.
+    """
     mapped = mapped_meanings(mapped_fields(columns))
     ignored = ignored_columns(columns)
     sheet = _find_sheet(file, text, mapped.keys())
@@ -62,6 +70,7 @@ def read_nodes(file: str, text: str, columns: Mapping[str, str]) -> NodeTable:
     about_totals = _drop_totals(reader)
     _settle_vendors(reader)
     _settle_available(reader)
+    # A column such as "pool" is harmless only if the table has names or counts. Otherwise a row may add up a pool.
     pools = OF_POOLS if reader.has_single_nodes else frozenset()
     unread = UnreadColumns.of(reader.sheet, reader.meanings, OF_NODES | pools | ignored)
     stated = {(meaning.role, meaning.key) for meaning in reader.meanings.values()}
@@ -82,6 +91,7 @@ def read_nodes(file: str, text: str, columns: Mapping[str, str]) -> NodeTable:
         file=file,
         notes=(*reader.omissions(use_by_node), *about_totals),
         has_names=bool(reader.column(Role.NAME)),
+        # A node's size is unknown if a resource has only a free amount, with neither a total nor a used one.
         has_capacities=all(stated & {(Role.TOTAL, resource), (Role.USED, resource)} for resource in with_free),
         unread=unread,
         unknown_capacities=tuple(
@@ -97,6 +107,7 @@ def read_nodes(file: str, text: str, columns: Mapping[str, str]) -> NodeTable:
 
 
 def _find_sheet(file: str, text: str, mapped: Set[str]) -> Sheet:
+    """Read the table. Its header is the line with the most known columns, and must have all the mapped ones."""
     sheet = read_sheet(file, text, lambda name: name in mapped or bool(meaning_of(name) or resource_column_like(name)))
     if sheet is None:
         found = f"a first line {shorten(text.lstrip().partition(chr(10))[0], 60)!r}"
@@ -108,10 +119,11 @@ def _find_sheet(file: str, text: str, mapped: Set[str]) -> Sheet:
 
 
 def _groups(reader: RowReader) -> list[NodeGroup]:
+    """Read every row. A group is a node with its use, and the number of copies for which the row stands."""
     file, head = reader.sheet.file, reader.sheet.head
     groups = []
     for line, row in tables.records(file, reader.sheet.as_csv(), head, set(head.columns) - {""}):
-        if isinstance(row, int):
+        if isinstance(row, int):  # a row of the wrong length is given as that length
             raise InputError(f"the row has {row} values, but the header has {len(head.columns)}", "", file, line)
         try:
             groups += reader.groups({column: text for column, text in row.items() if text}, line)
@@ -135,7 +147,11 @@ def _drop_totals(reader: RowReader) -> tuple[InputWarning, ...]:
 
 
 def _settle_names(reader: RowReader) -> None:
-    """Several nodes may share a ``host``. The table may also list one node in several rows, one for each GPU."""
+    """Make the column of names a mere label, with a doubt, if a name repeats in it.
+
+    Several nodes may share a ``host``, or the table may list one node in several rows, one for each GPU. A column that
+    is mapped, or is plainly called ``name``, is certain and keeps its role.
+    """
     column = reader.column(Role.NAME)
     if not column or reader.is_certain(column):
         return
@@ -147,7 +163,10 @@ def _settle_names(reader: RowReader) -> None:
 
 
 def _settle_vendors(reader: RowReader) -> None:
-    """``used_gpus`` refers to the GPUs of the table, which may be ``nvidia.com/gpu``."""
+    """Let a column such as ``used_gpus`` count the vendor's resource that has a total, such as ``nvidia.com/gpu``.
+
+    With totals for several vendors, it is not known which one the column counts, so it becomes a label with a doubt.
+    """
     vendors = [
         meaning.key for meaning in reader.meanings.values() if meaning.role is Role.TOTAL and is_gpu(meaning.key)
     ]
@@ -166,7 +185,8 @@ def _settle_vendors(reader: RowReader) -> None:
 def _settle_available(reader: RowReader) -> None:
     """Beside ``Used`` and without a total, ``Available`` is the rest in some tables, and the total in others.
 
-    Clusters have few sizes of nodes, so take the reading that gives fewer, or else the one with less room.
+    Clusters have few sizes of nodes, so take the reading that gives fewer distinct sizes. In a tie it is the total,
+    which leaves less room. Either way, the rows with some use get a doubt, since the readings differ for them.
     """
     columns = {(meaning.role, meaning.key): column for column, meaning in reader.meanings.items()}
     for (role, resource), column in columns.items():

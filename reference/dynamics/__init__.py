@@ -4,7 +4,8 @@ A `State` is a cluster with its controllers' state. `Transitions` lists the firs
 where it can lead. A `Model` has the effect of each event. The events come from the system's `Scheduler`, from workload
 controllers, from ResourceQuota admission, from timers, and from nodes that join or leave.
 
-Whether some work ends is not known. Its action is then not `is_certain`: a run may take it, or rest without it.
+A *run* is one order of events. Some work, such as a notebook, may or may not end. The `Action` that ends it has
+``is_certain=False``: a run may take that action, or may stop for good without it.
 """
 
 from reference.dynamics.events import Action, Event, Step

@@ -9,6 +9,23 @@ For example, gang a fills the only node and gang b waits. FINISH(a) frees the no
 A cycle is one run of the scheduler until it has nothing left to do. If it evicts pods, their controllers react, and
 another cycle follows. A state is idle once no further cycle would change it. Where the real system has a choice, such
 as between equal nodes, the model takes the usual outcome; ``other_outcomes.py`` lists the rest.
+
+A *workload* is a set of gangs and other pods that end together, such as a job. Its controller creates its pods. *Late*
+pods wait for others, as Spark's executors wait for their driver, and a pod is *due* once it need not wait. A *stage* is
+a part of a workload that must end before later pods are created. A *caveat* notes something that is not modelled or not
+known. The code relies on these fields:
+
+    gang.left        what the scheduler has yet to place of the gang, or None if it has nothing to place
+    gang.waiting     its pods that exist without a node, by task group. ``uncreated`` are those that do not exist yet.
+    gang.is_resumed  whether the scheduler has given up reserving room for it, and places its pods one by one
+    status.hold      why the scheduler does not consider the gang, such as a scheduling gate or missing pods
+    state.base       the nodes, queues and settings. Its ``foreign`` pods are the bound ones outside the queues.
+    state.members    for each submitted workload, the pair of its gangs and its other bound pods
+    state.absent     the workloads that have not been submitted. The ``running`` ones have all the pods they may need.
+    state.causes     why each gang is pending
+    state.broken     the gangs that were left running below their minimum
+    state.memory     what the scheduler has kept from its last cycle
+    state.changed()  the state after an event: it is not idle, and has no causes, broken gangs or looping gangs
 """
 
 from __future__ import annotations
@@ -83,6 +100,9 @@ class Model:
         self.labels = {node.name: node.labels for node in cluster.nodes}
         """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}
+        """The decisions of the cycles so far, by `_visible_key`."""
+        # ``as_read`` is the input as it stands. The reader gave the room of each ResourceQuota to the oldest workloads.
+        # In ``refused``, the pods that do not exist yet are taken out again, so that controllers race for that room.
         as_read = read_state(cluster, self.workloads, scheduler.starts_resumed(cluster))
         refused = without_uncreated(as_read, self.labels)
         self.admission = Admission(cluster.resource_quotas, refused)
@@ -91,6 +111,7 @@ class Model:
         self._endings = Endings(scheduler, self.controllers, self.labels)
         progress = self.controllers.progress
         self._as_read = progress.noted_progress(as_read, as_read.members)
+        """The state that stands for ``cluster`` itself, and so the only one to which ``known`` applies."""
         self.snapshot = self._as_read if refused is as_read else progress.noted_progress(refused, refused.members)
         """The snapshot, in which every pod exists that is in the input and that no ResourceQuota refuses."""
 
@@ -125,6 +146,7 @@ class Model:
         return state.key, self.scheduler.key(state)
 
     def _visible_key(self, state: State) -> Hashable:
+        """Return a value that is equal for states in which the scheduler sees the same, and so decides the same."""
         return state.visible_key, self.scheduler.key(state)
 
     def cluster_of(self, state: State) -> Cluster:
@@ -152,6 +174,7 @@ class Model:
                 continue
             stage = progress.stage(state, name)
             if stage:
+                # A stage that lacks some of the pods that it may need may or may not complete.
                 is_certain = stage.is_whole and workload.lifetime is Lifetime.BATCH
                 found.append(Action(Event.FINISH, (name,), is_certain=is_certain))
             elif name in state.running or progress.has(state, workload, workload.needs):
@@ -160,11 +183,14 @@ class Model:
 
     def interleaved(self, state: State) -> list[str]:
         """Return the workloads whose pods need each other, and can be placed between those of another workload."""
+        # ``short`` gangs still wait for pods. ``loose`` are the workloads of those whose pods are placed one at a time.
         short = [gang for gang in state.gangs.values() if gang.left and gang.workload not in state.running]
         loose = (self.workloads[gang.workload] for gang in short if self.scheduler.places_singly(gang))
         names = [work.name for work in loose if work.is_interdependent and work.lifetime is not Lifetime.SERVICE]
         rivals = set(names)
-        if names and self.scheduler.interleaves:  # they can also pass the late pods of a gang
+        # Their pods can also pass the late pods of a gang. A workload has a ``kind`` if it needs a pod beyond its
+        # minimum, such as an executor or a launcher.
+        if names and self.scheduler.interleaves:
             rivals.update(gang.workload for gang in short if gang.pods and self.workloads[gang.workload].kind)
         return list(dict.fromkeys(names)) if len(rivals) > 1 else []
 
@@ -203,7 +229,7 @@ class Model:
                 return self._endings.finish(state, action.subjects)
             case Event.POD_END:
                 return self._endings.end_pods(state, action.subjects, action.pod)
-            case _:
+            case _:  # TIMEOUT
                 timer = next(timer for timer in self.timers(state) if (timer.gang,) == action.subjects)
                 return self.expire(state, timer)
 
@@ -213,7 +239,8 @@ class Model:
         for deadline in self._deadlines.timers(state):
             if deadline.gang not in found or deadline.remaining < found[deadline.gang].remaining:
                 found[deadline.gang] = deadline
-        # A harmless timeout is sure to pass in every run. Any other only may, which is also true of an overdue one.
+        # A harmless timeout keeps no gang from starting, and is sure to pass in every run. One that is overdue is not
+        # sure to pass, so it is left out. Any other timeout only may pass, which is also true of an overdue one.
         return [timer for timer in found.values() if not (timer.is_harmless and timer.gang in self.overdue)]
 
     @cached_property
@@ -248,6 +275,8 @@ class Model:
         """Remove a node. The controllers of its pods react as they do to evictions."""
         self._cycles.clear()
         state = state.changed(Step(Event.NODE_LEAVE, (), f"node {name} leaves"))
+        # Of the pods outside the queues, a pinned one cannot move, and simply goes if it belongs to no workload.
+        # The others move to another node if they can. Every pod that is then still on the node is lost.
         outside = [pod for pod in state.base.foreign if pod.node == name]
         state = state.without_pods({pod.name for pod in outside if pod.is_pinned and pod.name not in state.others})
         for pod in (pod for pod in outside if not pod.is_pinned):
@@ -290,6 +319,7 @@ class Model:
             loops.record(state, self._visible_key(state), cycle.victims)
             state = self.after_cycle(state, cycle)
             if not state.is_idle:
+                # Evictions can repeat without end. A state that completes such a loop is made idle, which ends the run.
                 state = loops.closed(state, self._visible_key(state))
                 if state.is_idle and state.looping:
                     self.loops.setdefault(Loop(tuple(sorted(state.looping))), first)
@@ -299,7 +329,10 @@ class Model:
                 return
 
     def watched(self, state: State, step: Callable[[], T]) -> tuple[T, bool]:
-        """Return the default result of a step, and whether it is known to have had no choice."""
+        """Run ``step``, and return its result and whether the scheduler is known to have had no choice in it.
+
+        At each choice, the scheduler takes the first option. Choices are counted only on a small cluster.
+        """
         if len(state.base.nodes) > _FEW_NODES:
             return step(), False
         nodes = Nodes({node.name: node.name for node in state.base.nodes}, is_additive=False, pods_end=False)
@@ -324,11 +357,15 @@ class Model:
 
     def after_cycle(self, state: State, cycle: Cycle) -> State:
         """Return the state after a cycle's decisions, and after the controllers have created what is then due."""
+        # A cycle that preempts a gang to which it has just given pods is split, and only its ``first_part`` is applied.
+        # Another cycle follows after that, after evictions, and if a change leaves a waiting gang without a cause.
         after = self.decisions.apply(state, cycle.next_part)
         has_changed = len(after.steps) != len(state.steps)
         is_busy = cycle.first_part or cycle.victims or (has_changed and self._lacks_a_cause(after))
         after = replace(after, is_idle=not is_busy)
-        if cycle.victims and self.controllers.retrying(after):  # those race with the victims for the freed quota
+        # No pods are created here while controllers race for a ResourceQuota, since any of them may win. ``retrying``
+        # ones were refused earlier and have room again. ``competing`` ones together want more than the quota has.
+        if cycle.victims and self.controllers.retrying(after):  # they race with the victims for the freed quota
             return after
         if self.controllers.competing(after):
             return after
@@ -366,7 +403,10 @@ class Model:
         return replace(after.changed(), broken=after.broken, memory=memory)
 
     def _lacks_a_cause(self, state: State) -> bool:
-        """A gang that has just grown, or just lost its new pods, has not been refused yet."""
+        """Return whether some waiting gang has not been refused yet, so that the scheduler must try it again.
+
+        One that has just grown has no cause. One that has just lost its new pods has only that preemption as its cause.
+        """
         for name, gang in state.gangs.items():
             if not gang.left or gang.workload in state.running:
                 continue
@@ -378,6 +418,11 @@ class Model:
         return False
 
     def _other_causes(self, state: State) -> Iterator[tuple[str, Reason]]:
+        """Yield the causes that do not come from the scheduler.
+
+        A controller's reason is used if the scheduler gave none, or a transient one, which only says that pods are
+        missing. An eviction loop comes last, and so replaces any other cause.
+        """
         for name, reason in self.controllers.refusals(state):
             old = known_cause(state.causes, name) if name in state.causes else None
             if name not in state.causes or (old and "transient" in old.details):
@@ -388,6 +433,7 @@ class Model:
 
     def cycle(self, state: State) -> Cycle:
         """Return the scheduler's decisions in a state."""
+        # If no gang waits or is on hold, there is nothing to decide. The input itself always goes to the scheduler.
         if not any(gang.left or gang.status.hold for gang in state.gangs.values()) and state is not self._as_read:
             return Cycle(NOTHING_PLACED, memory=self.scheduler.no_memory)
         key = self._visible_key(state)
@@ -395,6 +441,7 @@ class Model:
         if remembered is not None:
             return remembered
 
+        # A state that looks like the input to the scheduler is replaced by it, so that ``known`` can be used.
         if state.base is self._as_read.base and key == self._first_key:
             state = self._as_read
         known = self._known if state is self._as_read else None
@@ -436,6 +483,7 @@ class Model:
         self.before_cycle()
         cluster = replace(self.cluster_of(state), applications=tuple(apps))
         cycle = self.scheduler.bind(cluster)
+        # The scheduler has seen only a few pods of each gang, so they count as a partial placement, and admit no gang.
         cells = (*cycle.placement.assignments, *cycle.placement.partial)
         placement = replace(cycle.placement, assignments=(), admitted=(), partial=cells)
         state = self.decisions.apply(state, replace(cycle, placement=placement))
@@ -446,6 +494,7 @@ class Model:
     # Other events
 
     def _submit(self, state: State, names: Iterable[str]) -> State:
+        """Submit these absent workloads. Their gangs become the newest ones, in this order."""
         new = [gang for name in dict.fromkeys(names) for gang in state.absent.get(name, ())]
         gangs = [gang.submitted_as(number) for number, gang in enumerate(new, state.next_submitted)]
         arrived = {gang.workload for gang in new}
@@ -462,6 +511,7 @@ def is_new(state: State, workload: str) -> bool:
 
 
 def _observe(state: State, workloads: Collection[str]) -> State:
+    """Let the scheduler see these absent workloads of the snapshot. Unlike submitted ones, they keep their age."""
     gangs = [gang for name in workloads for gang in state.absent[name]]
     names = tuple(gang.name for gang in gangs)
     state = replace(state, absent={name: own for name, own in state.absent.items() if name not in workloads})
