@@ -3,7 +3,10 @@
 An output replaces only an empty file, or an earlier output of the same kind. So a slip such as
 ``compare --html *.yaml``, where the first manifest takes the place of the page's name, loses nothing.
 
-A checkpoint and the results of a sweep are also read, and their readers refuse any other file.
+The kind of an existing file is recognised by its first bytes: see `OutputKind`. Checkpoints and the results of a
+parameter sweep have no kind here. They are also read back, and the code that reads them refuses any other file.
+
+An output can also be a directory, which must be new or empty.
 """
 
 from __future__ import annotations
@@ -24,7 +27,7 @@ from gangproof.runtime.interrupts import cleaning_up_when_ended
 from gangproof.runtime.streams import descriptor_of
 
 MARKDOWN_MARK: Final = "<!-- Written by gangproof. -->\n"
-"""The first line of an answer in a Markdown file, which could begin with anything. Readers do not see it."""
+"""The first line of our Markdown files, which have no fixed beginning otherwise. It is invisible when rendered."""
 _HEAD_BYTES: Final = 2**16
 """Every output shows its kind within this many bytes."""
 
@@ -78,15 +81,16 @@ class OutputKind(enum.Enum):
         rb'\{\n "gangproof_ray_snapshot": ',
     )
 
+    # Enum passes each member's tuple here: the noun for error messages, and then the patterns.
     def __init__(self, noun: str, *beginnings: bytes) -> None:
         self.noun, self.beginnings = noun, beginnings
 
 
 def check_outputs(*outputs: tuple[StrPath | None, OutputKind], taken: Iterable[StrPath | None] = ()) -> None:
-    """Raise FileError if an output cannot be written, or would replace a file that it must not. None is no file.
+    """Raise FileError if an output cannot be written, or would replace a file that it must not.
 
     ``taken`` are other files of the same command: its further outputs, and the inputs that an earlier run may have
-    written. Any other input is safe, because it is of another kind.
+    written. Any other input is safe, because it is of another kind. A path of None is skipped in both arguments.
     """
     named = [(Path(name), kind) for name, kind in outputs if name is not None]
     if not named:
@@ -98,6 +102,7 @@ def check_outputs(*outputs: tuple[StrPath | None, OutputKind], taken: Iterable[S
 
 
 def _check_file(file: Path, kind: OutputKind | None, taken: Iterable[Path] = ()) -> None:
+    """Raise FileError unless an output of ``kind`` may be written to ``file``, and that is none of the ``taken``."""
     try:
         if file.is_dir():
             raise FileError(f"{file}: cannot be written: it is a directory")
@@ -119,11 +124,15 @@ def _check_file(file: Path, kind: OutputKind | None, taken: Iterable[Path] = ())
 
 
 def _is_stream(file: Path) -> bool:
-    """A pipe or a device has no content to lose. Nor has the file to which the shell sends our output."""
+    """Return whether ``file`` is a pipe, a device, or the file to which the shell sends our output.
+
+    These have no content to lose, so they are written to directly.
+    """
     return file.exists() and (not file.is_file() or descriptor_of(file) is not None)
 
 
 def _check_content(file: Path, kind: OutputKind | None) -> None:
+    """Raise FileError unless ``file`` is empty or begins like an output of ``kind``. With None, it must be empty."""
     with file.open("rb") as stream:
         head = stream.read(_HEAD_BYTES).replace(b"\r\n", b"\n")  # git may have converted the line ends
     if not head:
@@ -201,19 +210,22 @@ def write_files(texts: Mapping[Path, str], kind: OutputKind) -> None:
 def write_text(file: Path, text: str | Iterable[str], kind: OutputKind | None = None) -> None:
     """Write all of ``text``, or of its pieces, in UTF-8; or leave the old file as it is and raise FileError.
 
-    It replaces only an earlier output of ``kind``. A link is followed. A pipe, a device or the standard output is
-    written to directly. A lone surrogate, which UTF-8 lacks, is written as its escape.
+    It replaces only an empty file or, if ``kind`` is given, an earlier output of that kind. A link is followed. A pipe,
+    a device or the standard output is written to directly. A lone surrogate, which UTF-8 lacks, is written as its
+    escape.
     """
     _check_file(file, kind)
     pieces = [text] if isinstance(text, str) else text
     try:
         if _is_stream(file):
             sys.stdout.flush()
-            descriptor = descriptor_of(file)  # opening its file again would empty it
+            # If it is our standard output or error, write to that descriptor. Opening the file again would empty it.
+            descriptor = descriptor_of(file)
             target = file if descriptor is None else os.dup(descriptor)
             with open(target, "w", encoding="utf-8", errors="backslashreplace") as stream:  # noqa: PTH123
                 stream.writelines(pieces)
             return
+        # Write a temporary file beside the real one and rename it, so that a failure leaves the old file whole.
         real = Path(os.path.realpath(file))
         part = real.with_name(f".gangproof-{os.urandom(6).hex()}")
         try:

@@ -1,8 +1,8 @@
-"""Checks whether a log is a run of a spec. Start at `conform`.
+"""Checks whether a log is a run of a spec, that is, of a state machine that models a system. Start at `conform`.
 
-A log may omit steps and arguments, and may give several records one time. The check therefore tracks every state that
-the spec may be in (`candidates`). `log` and `jsonl` define the input, `naming` maps the log's names to the spec's
-elements, and `answer` has the result.
+A log may omit steps and arguments, and several records may have the same timestamp. The check therefore tracks every
+state that the spec may be in (`candidates`). `log` and `jsonl` define the input, `naming` maps the log's names to the
+spec's elements, such as its jobs and nodes, and `answer` has the result.
 """
 
 from model.conform.answer import Broken, Conformance, Divergence, Ending

@@ -1,7 +1,9 @@
 """Compares two machines: their declarations, verdicts, runs and costs. Start at `difference`.
 
-Two checks cannot judge a change. It may weaken a property along with the design, and a partial repair is "violated"
-before and after, just as its revert is. So both machines are explored, and then each follows the other's runs.
+A *machine* is the state machine that a spec builds, and a *run* is a sequence of its steps. Checking the old and the
+new machine separately cannot judge a change. The change may weaken a property along with the design, and a partial
+repair is "violated" before and after, just as its revert is. So both machines are explored, and then each follows the
+other's runs.
 
 - `declarations` compares the text, and `restating` carries the old statement of a property into the new machine.
   `same_values` first builds the old spec with the new one's values, if they differ.
@@ -11,7 +13,7 @@ before and after, just as its revert is. So both machines are explored, and then
 - `trends` says whether a property that both machines violate is worse or better. It builds the graph of `together`, in
   which `safety` and `liveness` search for a new way to fail, or for lost runs that succeeded.
 - `costs` counts how often each action can happen, and `parting` explains where the other machine leaves a run.
-- `facts` and `tally` merge the results of many sets, for `scopes` and `over_ranges`.
+- `facts` and `tally` merge the results of many sets of parameter values, for `scopes` and `over_ranges`.
 """
 
 from model.difference.comparing import difference

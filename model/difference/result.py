@@ -10,6 +10,15 @@ A diff judges the change, and not the new spec. So a property has two outcomes, 
 
 `Difference.outcome` is the worst of what the properties count as, and of what became of the actions. The rest is
 evidence: the edits, the runs that only one spec has, and how often each action can happen.
+
+A *spec* describes a state machine and its properties. A *run* is a sequence of steps, and each step is a *call*: an
+action with arguments. The *statement* of a property is its formula, which the change may have edited too. VACUOUS means
+that a property checks nothing: it is never exercised, or is gone. A *refinement check* asks only whether the old spec
+allows every run of the new one, where steps are compared by their effect.
+
+A diff may cover several *sets* of parameter values. A *scope* is such a set with a name, and *draws* are further sets
+that are generated to look for faults. Each set has a `Difference` of its own, a *part*, and the parts are merged into
+one.
 """
 
 from __future__ import annotations
@@ -34,6 +43,7 @@ from model.results.verdict import Outcome, PropertyVerdict, Verdict, trace_rank
 DRAWN: Final = "drawn"
 """The name of a scope that the draws have added."""
 SLIP: Final = "a spec has a likely slip"
+"""Why an `Inclusion` is UNKNOWN if no differing run was found, but one of the machines has warnings."""
 NO_EFFECT: Final = Note("The change has no effect at these sizes, so it was not tested")
 
 
@@ -86,7 +96,7 @@ class FailingRun:
     has_shared_end: bool = False
     """Whether the other spec can reach the state in which it fails, and fails there too."""
     is_doomed: bool = False
-    """Whether the difference is that only the other spec can still succeed. That one may have this run too."""
+    """Whether, after these calls, this spec can no longer succeed and the other can. Both may have this run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,7 +130,9 @@ class PropertyChange:
     """The verdicts of one property. ``is_redefined`` means that the two specs state it differently.
 
     If the new spec satisfies only the new statement, or fails the old one in a new run, ``new`` is about the old one.
-    It is true only if the property holds in the new spec. So test an optional one with ``is None``.
+    ``old`` or ``new`` is None if that spec lacks the property.
+
+    As a bool, this object is true only if the property holds in the new spec. So test an optional one with ``is None``.
     """
 
     name: str
@@ -176,24 +188,29 @@ class PropertyChange:
         """The verdict in the new spec, even if the old one was as bad. It is VACUOUS if the statement has been lost."""
         if self.new is None:
             return Outcome.VACUOUS
+        # If the new statement holds, ``counts_as`` says whether the old one went unchecked.
         return self.counts_as if self.new.outcome is Outcome.HOLDS else self.new.outcome
 
     @property
     def counts_as(self) -> Outcome:
         """Its share in the outcome of the diff: HOLDS unless the property is, or may be, worse off than before."""
+        # The first rule that applies decides. Both specs violate it, and the new one fails, or may fail, in a new way:
         if self.trend in (Trend.WORSE, Trend.UNKNOWN):
             return Outcome.VIOLATED if self.trend is Trend.WORSE else Outcome.UNKNOWN
+        # An old violation in one scope must not hide a doubt in another:
         if self.elsewhere is not None:
             return self.elsewhere.counts_as
+        # It is gone or it holds, which is fine unless the old statement went unchecked:
         if self.new is None or self.new.outcome is Outcome.HOLDS:
             return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
+        # It was just as bad before, so the change is not to blame:
         if self.change is Change.UNCHANGED:
             return Outcome.VACUOUS if self.is_lost and self.is_still_violated else Outcome.HOLDS
         return Outcome.UNKNOWN if self.change is Change.UNDECIDED else self.new.outcome
 
     @property
     def gravest(self) -> PropertyChange:
-        """Its change ``elsewhere``, or else this one."""
+        """Its change in the scope where it is undecided or lost (``elsewhere``). Without such a scope, this one."""
         return self if self.elsewhere is None else self.elsewhere
 
     @property
@@ -331,7 +348,7 @@ class Difference:
     draws: Draws | None = field(default=None, kw_only=True)
     """With the option ``draws``, what they have covered."""
     assumption: str = field(default="", kw_only=True)
-    """The sets for which this is false were left out."""
+    """A condition on the parameters, as text. The sets of values for which it is false were left out."""
 
     @property
     def point(self) -> Mapping[str, Any]:
@@ -390,6 +407,7 @@ class Difference:
         """
         optional = {action.name for machine in self.machines for action in machine.actions if not action.must_fire}
 
+        # False sorts first: no limit in one spec, then an action that need not fire, then the lowest figure.
         def rank(name: str) -> tuple[bool, bool, int]:
             figures = self.most_calls[name]
             return None not in figures, name not in optional, min(n for n in figures if n is not None)
@@ -400,6 +418,7 @@ class Difference:
     @property
     def lost_actions(self) -> tuple[str, ...]:
         """The actions that must fire, and do so only in the old spec. With the option ``only``, none counts."""
+        # ``selected`` has the names given to ``only``. After an incomplete search, an action may still be able to fire.
         if self.new.selected or self.refines is not None or not self.new.coverage.complete:
             return ()
         return tuple(name for name in self.new.never_fired if name in self.old.coverage.fired)
@@ -432,12 +451,20 @@ class Difference:
         return tuple(sorted(found, key=lambda change: (change.is_still_violated, trace_rank(change.latest))))
 
     def is_secondary(self, name: str) -> bool:
-        """Return whether a property is neither a main one nor a part of one. As a key, it sorts those first."""
+        """Return whether a property is neither one of the spec's main properties nor a part of one.
+
+        As a sort key, it puts the main ones first.
+        """
         return all(name not in claim.parts for claim in main_properties(self.machines[1]))
 
     @property
     def leading_name(self) -> str | None:
-        """The violation to show: a new one, or else one that the new spec does not heal, restate or mark."""
+        """The name of the violated property to show first, or None.
+
+        It comes from the first of these groups that is not empty: the newly violated, the worse, the perhaps worse, and
+        the still violated. The last group omits those that hold as the new spec states them, and those that it marks
+        with ``known_violation``. Within a group, a main property comes first.
+        """
         unhealed = (self[name] for name in self.still_violated if not self[name].holds_only_as_restated)
         unmarked = [change for change in unhealed if not change.latest.is_known]
         broken = [change for change in self.violations if not change.is_still_violated]
@@ -463,8 +490,9 @@ class Difference:
             found.add(Outcome.UNKNOWN)
         if self.never_run or self.lost_actions:
             found.add(Outcome.VACUOUS)
-        if self.new.never_entered is None:
+        if self.new.never_entered is None:  # time ran out before it was known which ``when`` blocks run
             found.add(Outcome.UNKNOWN)
+        # `earned` turns HOLDS into UNKNOWN if one of the warnings puts it in doubt.
         return earned(worst_of(found), self.warnings)
 
     def part_with_calls(self, action: str) -> Difference:
@@ -488,5 +516,8 @@ class Difference:
 
     @property
     def changes_in_force(self) -> tuple[str, ...]:
-        """The changes that notebook cells have made to either machine, if their IDs cannot tell an edit."""
+        """The changes that notebook cells have made to either machine.
+
+        They are listed only if the notebook's cell IDs cannot tell an edited cell from a new one.
+        """
         return tuple(dict.fromkeys([*self.old.changes, *self.new.changes]))

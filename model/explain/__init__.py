@@ -1,5 +1,8 @@
 """Explains a counterexample, why a state is reachable, and why an action is enabled or not.
 
+A *counterexample* is a run of a spec that violates a property. A *variation* is a spec that a user has derived from
+another by changing it. A *call* is an action with arguments. The names in backticks are modules.
+
 `evidence` replays a counterexample in the interpreter, and gives it a `story`: the constants (`cast`), the steps
 (`telling`) with what they have decided (`decisions`, `notes`), and what is wrong at the end (`endings`, `blocked`). For
 a variation, it marks what the user has changed (`edits`), and says what would have happened without that (`original`).

@@ -14,6 +14,14 @@ facts in the form that the JSON and the charts use.
 A *claim* is a property, and a *call* an action with arguments. The *blamed* elements are those that the false part of
 the claim is about, app1 above. A call is blocked by a *decision* if a comparison of amounts or ranks stops it, and is
 *out of turn* if a test such as ``phase[a] == WAITING`` does. The first is what a reader wants to know.
+
+A *cell* is one entry of a state variable, such as ``phase[app1]``. A `Fact` is a part of a condition with its value,
+and a *reasoner* finds the facts in one state. A thorough one finds all that decide the value, and not only the first. A
+`Reason` is one printed line with its depth. An `Environment` gives values to a claim's parameters, so ``{}`` is for a
+claim without any. A *demand* is a part of a claim that asks in vain for an action to be enabled.
+
+A liveness property is violated by a run that ends in a loop. ``start`` is then the number of the state in which the
+loop begins. If that is the last state, the run stays there for ever.
 """
 
 from __future__ import annotations
@@ -74,10 +82,10 @@ def ending_of(run: Replayed, claim: Property | None) -> Ending:
         ending = Ending(evidence_of_fault(trace), ())
     elif claim is None:
         ending = endings.deadlock()
-    elif claim.is_generated:
+    elif claim.is_generated:  # the language has added it, to check that no index is none
         heading = f"An index is none {_place(run.last)}"
         ending = Ending(Evidence(doc_summary(claim.doc), heading, ()), _block(heading, []))
-    elif claim.kind is PropertyKind.POSSIBLE:
+    elif claim.kind is PropertyKind.POSSIBLE:  # a goal that must stay reachable
         ending = endings.lost_goal(claim)
     elif trace.loop_start is None:
         ending = endings.broken_claim(claim)
@@ -102,6 +110,7 @@ class _Endings:
     def deadlock(self) -> Ending:
         """Work remains, and no action is enabled."""
         reasoner = self._run.reasoner(self._last, is_thorough=True)
+        # The terminals are the conditions under which a run may end. Their facts say which elements are not done.
         unfinished = [fact for end in self._machine.terminals for fact in reasoner.facts(end.condition, {})]
         calls = self._blocked(self._run.semantics.instances, self._last, _elements(unfinished))
         found = (Reason(0, f"{self._run.semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls)
@@ -123,6 +132,7 @@ class _Endings:
         calls = self._blocked(demanded_calls(demands, self._run.semantics), self._last, _elements(facts))
         waiting = list(blocked_lines(calls, history=self._since))
         demand = _sole_any_enabled(demands)
+        # The claim says "something can still happen", so the run is stuck. ``but`` are the actions that do not count.
         if waiting and demand:
             told = self._with_history(facts, without=demand) or evidence.reasons
             but = f" but {', '.join(demand.but)}" if demand.but else ""
@@ -130,7 +140,10 @@ class _Endings:
         return Ending(evidence, _block(heading, [*(self._with_history(facts) or evidence.reasons), *waiting]))
 
     def _many_demands(self, claim: Property, heading: str, facts: list[Fact]) -> tuple[Reason, ...]:
-        """The ``facts`` list only the first calls that would do, so we look at all of them for the closest."""
+        """Return the ending of a claim that demands so many calls that ``facts`` lists only the first ones.
+
+        All of the calls are examined, to find the one that is closest to being enabled.
+        """
         all_facts = self._run.reasoner(self._last, is_thorough=True).facts(claim.condition, {})
         demanded = demanded_calls(demands_in(all_facts), self._run.semantics)
         calls = self._blocked(demanded, self._last, blamed=())
@@ -144,6 +157,7 @@ class _Endings:
         """No run can reach a goal any more. Only its lost parts are told, as others may still come true."""
         reasoner = self._run.reasoner(self._last)
         parts = unreachable_parts(self._run.semantics, claim.condition, reasoner.state)
+        # ``parts`` is None if too many states follow to tell, and empty if no single part is lost.
         facts = [fact for part, env, _ in parts or () for fact in reasoner.facts(part, env)]
         heading = f"{claim.name} is false {_place(self._last)}, and no run from there makes it true"
         evidence = self._evidence(claim, heading, facts, [])
@@ -158,13 +172,13 @@ class _Endings:
 
     def endless_run(self, claim: Property, start: int) -> Ending:
         """Say what happens too often or never, and whether the run could leave the loop."""
-        if claim.counted:
+        if claim.counted:  # the actions of a `finitely_often` that is about steps
             ending = self._recurring_action(claim, start)
         elif claim.kind is PropertyKind.FINITELY_OFTEN:
             ending = self._recurring_state(claim, start)
         else:
             ending = self._missed_goal(claim, start)
-        if not self._run.reads_guards:
+        if not self._run.reads_guards:  # the guards are too large to evaluate
             return ending
         assumed = assumptions(self._run.semantics, claim, self._run.states[start:], self._run.instances[start:])
         lines = (*ending.lines, Reason(0, assumed.text))
@@ -203,7 +217,8 @@ class _Endings:
         is_stuck = start == self._last
         waiting = blocked_lines(calls, history=self._since) if is_stuck else blocked_lines(calls, when=_THROUGHOUT)
         idle = self._idle_call(claim, start, blamed)
-        if claim.doc and not claim.parameters and not is_stuck:  # the docstring has named the goal, and better
+        # The claim's own docstring names the goal better than its formula would, so tell only what the loop adds.
+        if claim.doc and not claim.parameters and not is_stuck:
             lines = [*idle, *waiting] if calls and _is_decided(calls[0]) else idle
             return Ending(evidence, _block("In the loop", lines) if lines else ())
         owed = "Never true" if claim.trigger is None or not since else f"Never true from step {since} on"
@@ -215,6 +230,8 @@ class _Endings:
         for env in arguments(self._machine, claim):
             met_at = [step for step, state in enumerate(states) if holds(claim.condition, state, env)]
             since = met_at[-1] + 1 if met_at else 0  # the goal is false from this step on
+            # An `eventually` has no trigger, and fails if its goal is never true. A `leads_to` fails if its goal is
+            # false in the whole loop, and its trigger is true after the goal last was.
             if claim.trigger is None and since == 0:
                 yield env, 0
             if claim.trigger is not None and since <= start:
@@ -224,7 +241,12 @@ class _Endings:
                         break
 
     def _calls_toward(self, claim: Property, start: int, blamed: Elements) -> list[Blocked]:
-        """Return the calls that a decision keeps from the goal, or else the closest that would write a cell of it."""
+        """Return the blocked calls that best explain why the goal is missed.
+
+        The first choice is the calls that only a decision stops, and that fairness would force if they were enabled.
+        The second is any calls that only a decision stops. The last is the closest call that writes a variable of the
+        goal.
+        """
         read = _variables_in(claim.condition)
         if not read and start < self._last:
             return []
@@ -239,7 +261,8 @@ class _Endings:
     def _idle_call(self, claim: Property, start: int, blamed: Elements) -> list[Reason]:
         """Tell a call that is enabled in the loop, but without effect. No run would show it.
 
-        It is one of a variation, or else one for the ``blamed`` elements that could write a variable of the goal.
+        Calls of the actions that the user has edited in a variation of the spec are tried first. Then come the calls
+        for the ``blamed`` elements that could write a variable of the goal.
         """
         run = self._run
         steps = self._states_from(start)
@@ -281,7 +304,7 @@ class _Endings:
         return Evidence(doc_summary(claim.doc), heading, _few(found, _MAX_REASONS), charts, involved=at_fault)
 
     def _with_history(self, facts: list[Fact], without: Enabled | None = None) -> tuple[Reason, ...]:
-        """Return the reasons, where a cell has the step that has given it its value."""
+        """Return the lines for ``facts``, with "since step N" for each cell. The demand ``without`` is left out."""
         lines: dict[object, Reason] = {}
         for reason, fact in reasons(facts):
             if without is None or fact.expr.stands_for is not without:
@@ -303,7 +326,10 @@ class _Endings:
         return f", since step {last_change}" if last_change else ""
 
     def _states_from(self, start: int) -> Sequence[int]:
-        """Return the states of the loop, or the last one. There are none if their guards are too much to read."""
+        """Return the numbers of the loop's states, or of the last state if there is no loop.
+
+        The result is empty if the loop is too long, or the guards are too large, to evaluate them in each state.
+        """
         steps = range(start, max(self._last, start + 1))
         return steps if self._run.reads_guards and len(steps) <= _MAX_LOOP_STATES else []
 
@@ -316,11 +342,12 @@ class _Endings:
 def _sole_any_enabled(demands: list[Fact]) -> Enabled | None:
     """Return the demand of a property that says "something can still happen", which a stuck run violates."""
     meaning = demands[0].expr.stands_for if len(demands) == 1 else None
+    # ``stands_for`` is the call of ``enabled`` or ``any_enabled`` behind an expression. Only the latter has a ``but``.
     return meaning if meaning and meaning.but is not None else None
 
 
 def _is_decided(call: Blocked) -> bool:
-    """Return whether it is the turn of an element at fault, and only a decision stops it."""
+    """Return whether the call is about the blamed elements and is not out of turn, so only a decision stops it."""
     return not (call.distance.is_out_of_turn or call.distance.is_about_others)
 
 

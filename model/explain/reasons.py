@@ -12,6 +12,10 @@ facts apart. A comparison of amounts or of ranks is a *decision* of the design. 
 
 A *construct* is a set, a queue or another data type of the language. Its encoding in cells would mean nothing to the
 spec's author, so the walk stops there. `facts` has the results, and puts them into words.
+
+A *cell* is one entry of a state variable, such as ``phase[j]``. A *helper* is a condition to which the spec gives a
+name. Every value is encoded as an integer, its *raw* value, and an `Environment` maps the ``uid`` of each bound symbol
+to one. `Semantics` evaluates expressions, and `Naming` prints them in the author's words.
 """
 
 from __future__ import annotations
@@ -37,8 +41,9 @@ from model.language.vocabulary.shares import ShareComparison
 from model.semantics import Environment, Semantics, State
 
 Ordering: TypeAlias = ShareComparison | Ranked
+"""A comparison of two ratios, or a test such as ``is_argmin``. Both are encoded as an ``&``, but explained whole."""
 _MAX_CASES: Final = 4
-"""Of a condition that needs all its cases, those that the reasons list."""
+"""If a value depends on all cases of a condition, as that of a true ``all_`` does, at most this many are listed."""
 _MAX_VISITS: Final = 1_500
 """Parts of one condition that are explained. That takes about a tenth of a second, and nobody reads more."""
 
@@ -67,7 +72,7 @@ class Reasoner:
         self.naming: Final = naming
         self.state: Final = state
         self.is_later: Final = is_later
-        """Whether ``state`` is that of ``after``, and the one before was asked about."""
+        """Whether this reasoner explains the inside of an ``after(...)``, so ``state`` is the one after the step."""
         self.start: Final = start
         """If ``state`` lies within a step, after a loop or ``then()``, the state in which that step began."""
         self.orders: Final = Orders(semantics, naming, self.value)
@@ -91,11 +96,12 @@ class Reasoner:
         return self._facts(expr, env)
 
     def _facts(self, expr: Expr, env: Environment) -> list[Fact]:
+        """Explain one part of the condition. A constant needs no explanation, and some parts are not taken apart."""
         self._visits += 1
         if isinstance(expr, Const):
             return []
         fact = Fact(kind=Kind.TURN, expr=expr, env=env, holds=bool(self.value(expr, env)), reasoner=self)
-        if expr.stands_for is not None:
+        if expr.stands_for is not None:  # it is the result of ``enabled`` or ``any_enabled``
             return [replace(fact, kind=Kind.ENABLED)]
         is_encoded = self.naming.is_construct(expr) and not isinstance(expr, Ordering)
         if is_encoded or self._visits > _MAX_VISITS or self.timer_text(expr, env):
@@ -115,13 +121,14 @@ class Reasoner:
                 cases = ((operand, env) for side in expr.args for operand in self.operands(side, op))
                 return self._cases(fact, cases, is_one_enough=fact.holds == (op == "|"))
             case Op(op="=>", args=(premise, conclusion)):
+                # A false premise alone explains it. Otherwise the conclusion does, and if it fails, the premise too.
                 is_due = self.value(premise, env)
                 premises = [] if is_due and fact.holds else self._facts(premise, env)
                 premises = [replace(part, is_premise=True) for part in premises]
                 return [*(self._facts(conclusion, env) if is_due else ()), *premises]
             case Op(op="~", args=(operand,)):
                 return self._facts(operand, env)
-            case Op(args=(left, right)) if left.type == BOOL:
+            case Op(args=(left, right)) if left.type == BOOL:  # two conditions are compared, so both matter
                 return [*self._facts(left, env), *self._facts(right, env)]
             case Op() if self.compares_integers(expr) and self._weighs_amounts(expr):
                 return [] if self._compares_with_itself(expr, env) else [replace(fact, kind=Kind.AMOUNT)]
@@ -133,6 +140,8 @@ class Reasoner:
                 results = self._facts(taken, env)
                 premises = [replace(part, is_premise=True) for part in self._facts(condition, env)]
                 return [*results, *premises]
+            # A `Let` uses a shared expression. One with a stage is read within a step, after some of its writes. There
+            # is no such state if those writes clash.
             case Let(definition=definition) if definition.stage is not None:
                 inner = expr.environment(env)
                 state = self.semantics.state_of(definition, self.state, inner)
@@ -158,12 +167,17 @@ class Reasoner:
         """
         deciding = (self._facts(*case) for case in cases if bool(self.value(*case)) == whole.holds)
         is_chain = isinstance(whole.expr, Op)  # of & or |, and not a quantifier
+        # The first deciding case is the answer. Even a thorough reasoner takes only one operand of a true ``|``.
         if is_one_enough and (not self._is_thorough or (whole.holds and is_chain)):
             return next(deciding, [])
+        # All cases matter. List the first few that depend on the state, and a mark if there are more.
         if not self._is_thorough:
             groups = list(itertools.islice(filter(self._has_news, deciding), _MAX_CASES + 1))
             more = [replace(whole, kind=Kind.MORE)] if len(groups) > _MAX_CASES else []
             return [*itertools.chain.from_iterable(groups[:_MAX_CASES]), *more]
+        # A thorough reasoner takes every deciding case, each as a group of facts. If a conjunction is false because it
+        # is not its turn, only the groups that say so count. Otherwise, the further reasons for a false ``&`` or a true
+        # ``any_`` are marked as spare.
         groups = list(itertools.takewhile(lambda _: self._visits <= _MAX_VISITS, deciding))
         out_of_turn = []
         if is_one_enough and is_chain:  # a false conjunction
@@ -180,7 +194,11 @@ class Reasoner:
         return any(not fact.is_constant for fact in facts)
 
     def _ranked(self, fact: Fact, expr: Ranked) -> list[Fact]:
-        """Compare with a better rival or, if there is none, with the one that ties longest."""
+        """Explain a test such as ``is_argmin``: the element is a candidate, and no rival has a better key.
+
+        If it is no candidate, that is the reason. If it loses, it is compared with a rival that beats it, and if it
+        wins, with any rival. Among those we take the closest: the one that ties in the most parts of the key.
+        """
         is_candidate, is_best = expr.args
         if not self.value(is_candidate, fact.env):
             return self._facts(is_candidate, fact.env) or [fact]
@@ -201,6 +219,7 @@ class Reasoner:
     def _lost_earlier(self, is_no_worse: Expr, pairs: list[Environment]) -> list[Fact]:
         """Find a rival that is no candidate because it has lost another ranking, as that of its own queue."""
         match is_no_worse:
+            # With a ``where``, the test of each rival has the form ``~is_candidate(rival) | keys_are_no_worse``.
             case Op(op="|", args=(Op(op="~") as is_out, _)) if self._is_thorough:
                 facts = (leaves(self._facts(is_out, pair)) for pair in pairs if self.value(is_out, pair))
                 lost = (fact for group in facts for fact in group if fact.kind is Kind.ORDER and not fact.holds)
@@ -219,6 +238,7 @@ class Reasoner:
         return found
 
     def _is_told_whole(self, expr: Expr) -> bool:
+        """Return whether ``expr`` is explained as one unit, so that a chain around it must not absorb its operands."""
         return self.naming.is_named(expr) or isinstance(expr, Ordering)
 
     def bindings(self, expr: Quantified, env: Environment) -> Iterator[Environment]:
@@ -229,6 +249,7 @@ class Reasoner:
     def compares_integers(self, expr: Expr) -> bool:
         """Return whether ``expr`` compares two integers, and is no encoding of something else."""
         match expr:
+            # Subclasses of `Table` encode other constructs, such as booleans and named elements.
             case Op(args=(Lookup(table=table), _)) if type(table) is not Table:
                 return False
             case Op(op=op, args=(left, _)) if op in OPPOSITE and left.type == INT:
@@ -243,7 +264,12 @@ class Reasoner:
         return self.naming.text(left, env) == self.naming.text(right, env)
 
     def _weighs_amounts(self, expr: Op) -> bool:
-        """Tell a limit from a test for "any", as ``asks[a] > 0``, and from a number that serves as a name."""
+        """Return whether a comparison of integers is a decision about amounts, and not a test of whose turn it is.
+
+        A test for "any", such as ``asks[a] > 0``, is no decision, unless it tests a difference or a variable that is
+        local to the action. Any other ``<``, ``<=``, ``>`` or ``>=`` is one. An equality is one if it reads the state,
+        and its number does not just serve as a name.
+        """
         left, right = expr.args
         if isinstance(right, Const) and right.raw == 0 and expr.op in ("==", "!=", ">"):
             is_difference = isinstance(left, Op) and left.op == "-"

@@ -6,6 +6,13 @@ fix cannot rely on anything that the user's files would not say. For example, to
 
 A change is refused at once if the cluster would not accept it, or if a gang or a queue would be lost by it.
 ``obstacles.py`` decides whether any other trial meets its goal, and ``effects.py`` describes what else it does.
+
+The second half of `Trials` turns a successful trial into the `Fix` that the user sees: its diff, its effects, and
+whether it *lasts*, that is, still holds when more gangs of the same shapes arrive.
+
+A *gang* is a group of pods that must start together. A `Forecast` is the analysis of one version of the cluster, and
+gives a verdict for each `Question`, such as whether it can deadlock. A `Plan` turns changes into edits of the input and
+into the steps that an operator runs. A `Model` plays what the scheduler and the controllers do next.
 """
 
 from __future__ import annotations
@@ -71,15 +78,20 @@ class Trials:
         self.deadline = 0.0
         """No trial begins after this time. The search sets it for each problem."""
         self.remedies = remedies_of(before.cluster)
+        """What the search must know about this cluster's scheduling system, such as the harm of restarting it."""
         self.size = size_of(before.cluster)
         self.is_small = is_small(before.cluster)
         self._seconds = seconds
         self._has_files = has_files
         self._obstacles = Obstacles(before)
         self.base = base_directory([root.document.file for root in before.source.collection.documents])
+        """The directory to which the paths in a diff are relative."""
         self._tried: dict[tuple[str, ...], Trial | str] = {}
         self._stages: dict[object, Model] = {}
-        """Adding 16 nodes passes through the same clusters as adding 8, and a model remembers its cycles."""
+        """The models of the clusters between the steps of a fix.
+
+        Adding 16 nodes passes through the same clusters as adding 8, and a model remembers the scheduler's results.
+        """
 
     def on(self, source: Source) -> Trials:
         """Return the trials on a part of the input, with the same limit for each."""
@@ -99,6 +111,7 @@ class Trials:
         return found
 
     def _run(self, changes: Sequence[Change]) -> Trial | str:
+        """Apply the changes to a copy, and return the trial or the first reason to refuse it."""
         before = self.before
         if not self._autoscaler_sees_pods(changes):
             return "the node autoscaler sees no pods that need nodes"
@@ -110,6 +123,7 @@ class Trials:
             return "the cluster would refuse it"
         except NotEditable:
             return "the input cannot be changed in this way"
+        # The copy is analysed as if its admission policies admitted every request. The trial keeps their caveats.
         policies = policy_doubts(source.cluster)
         source = replace(source, cluster=self._as_changed(without_policies(source.cluster), plan))
         after = Forecast(before.with_doubts(source), self._seconds, rollout=partial(self._rollout, plan), is_trial=True)
@@ -117,6 +131,7 @@ class Trials:
         if harm:
             return harm
         expected = before.cluster.gangs().keys() - {name for change in changes for name in change.deletes}
+        # A gang that is submitted again may get a new name. This maps old names to new ones, and omits lost gangs.
         new_names = before.names_in(after, expected)
         is_regrouped = any(change.resubmits for change in changes)  # single pods may have become one gang
         if len(new_names) < len(expected) and not is_regrouped:
@@ -125,7 +140,11 @@ class Trials:
         return refusal or Trial(changes=changes, plan=plan, after=after, names=new_names, policies=policies)
 
     def _autoscaler_sees_pods(self, changes: Sequence[Change]) -> bool:
-        """Return False if the changes count on a launch, but no pod asks for one as long as the nodes are missing."""
+        """Return False if the changes count on an autoscaler to launch nodes, but it would see no pod that needs them.
+
+        For example, a job that Kueue has not admitted has no pods yet. The other changes may get it admitted, so they
+        are tried first, without the new nodes.
+        """
         gangs = [name for change in changes if change.launch for name in change.launch.gangs]
         if not gangs:
             return True
@@ -142,11 +161,16 @@ class Trials:
         return any(is_visible_to_autoscaler(forecast.cluster, name, cause_of(present, name)) for name in lacking)
 
     def _as_changed(self, cluster: Cluster, plan: Plan) -> Cluster:
+        """Forget how long the gangs have waited, but keep what the scheduler has decided about them for good."""
         restarted = {work.gang for change in plan.changes for work in change.resubmits}
         return self.remedies.remembering(self.before.source, as_changed(cluster), restarted)
 
     def _rollout(self, plan: Plan, last: Model) -> Rollout:
-        """Return the way from the snapshot to the ``last`` model, on which the scheduler acts after each step."""
+        """Return the versions of the cluster from the snapshot to the ``last`` model, one for each step of the plan.
+
+        The scheduler does not wait for the last step, so what it does in one version carries over to the next.
+        """
+        # The steps stop these gangs, and later start them again.
         paused = {work.gang for change in plan.changes for work in (*change.resubmits, *change.requeues)}
 
         between = [
@@ -189,8 +213,12 @@ class Trials:
         return self._obstacles.first(goal, trial)
 
     def fix(self, trial: Trial, question: Question | None) -> Fix | None:
-        """Describe a trial that resolves ``question``, or a gang's problem. None if the patched files disagree."""
+        """Return the fix for a trial that resolves ``question``. A question of None means the problem of one gang.
+
+        The result is None if the patched files do not give the cluster that was verified.
+        """
         if question not in trial.fixes:
+            # The description is made once for all questions. Only whether the fix lasts depends on the question.
             if not trial.fixes:
                 trial.described = self._described(trial)
                 trial.fixes[question] = None
@@ -199,7 +227,11 @@ class Trials:
         return trial.fixes[question]
 
     def _with_lasting(self, fix: Fix, trial: Trial, question: Question | None) -> Fix:
-        """A gang's fix lasts if all gangs of these shapes start. They do not if a deadlock that it ends can return."""
+        """Return ``fix`` with the verdict on whether it lasts.
+
+        A fix for one gang lasts if all gangs of the same shapes start. If the cluster had a deadlock that can return
+        after the fix, they do not, and that verdict is used.
+        """
         question = question or Question.NEVER_STARTS
         if question is Question.NEVER_STARTS and self.before.result(Question.DEADLOCK).verdict is Verdict.VIOLATED:
             for_deadlock = self.fix(trial, Question.DEADLOCK)
@@ -208,6 +240,10 @@ class Trials:
         return with_lasting(fix, trial, question, self._seconds)
 
     def _described(self, trial: Trial) -> Fix | None:
+        """Return the fix with its effects and its diff, or None if the patched files give another cluster.
+
+        Only for a small cluster are the patched files read again to check this.
+        """
         plan = trial.plan
         documents = self.before.source.collection.documents
         texts = patched_texts(documents, plan.edits, plan.additions) if self._has_files else {}
@@ -221,6 +257,6 @@ class Trials:
             reloaded = self.before.source.reloaded(texts)
         except InputError:
             return False
-        if reloaded is None:
+        if reloaded is None:  # some input is a pipe, which cannot be read twice
             return True
         return replace(self._as_changed(reloaded, trial.plan), caveats=()) == replace(trial.after.cluster, caveats=())

@@ -4,8 +4,15 @@ Kueue only gives a Workload quota. Its job then creates pods, which kube-schedul
 can both be admitted, and get their pods in any interleaving. For example, with a quota of 8 GPUs on nodes that have 6,
 two gangs of 4 are admitted, and each may end up with 3 pods.
 
-This class offers those orders to the search. ``records.py`` keeps the Workloads in a state, and ``timeouts.py`` has
-waitForPodsReady.
+A search explores a cluster's possible futures, and asks a `Scheduler` what can happen in each `State`. `KueueScheduler`
+offers it those orders, and overrides the other hooks in which Kueue differs. The base class documents each hook.
+``records.py`` keeps the Workloads in a state, and ``timeouts.py`` has waitForPodsReady.
+
+A *gang* is a group of pods that must start together, and a *Workload* is Kueue's record of it, under the same name. A
+*cycle* runs Kueue and kube-scheduler until nothing changes. A *caveat* tells the user of an assumption. A *loop* is a
+set of Workloads that preempt each other without end. ``state.base`` is the cluster's nodes, queues and settings.
+
+``state.memory`` is True after the cluster has been changed, until a cycle has served all queues. Otherwise it is None.
 """
 
 from __future__ import annotations
@@ -55,57 +62,80 @@ _ALL_PODS = Caveat(
 
 @dataclass(frozen=True, slots=True)
 class _Cycle(Cycle):
+    """The decisions of a cycle, with what `before_binding` must write into the state for Kueue."""
+
     workloads: Mapping[str, Workload] = field(default_factory=dict)
     """The Workloads that get or lose quota, as they are afterwards."""
     looping: frozenset[str] = frozenset()
+    """The Workloads that are in a loop."""
     has_woken: bool = False
     """Whether it is the first cycle of all queues after a change."""
 
 
 class KueueScheduler(Scheduler):
-    """The settings hold each Workload's admission, and its gang has the labels and the size that follow from it."""
+    """Kueue together with kube-scheduler.
+
+    The cluster's Kueue settings hold each Workload's admission. Its gang has the node labels and the size that follow
+    from that admission.
+    """
 
     has_admission = True
+    # Pods are bound in no fixed order, and the search chooses among equally good nodes.
     interleaves = draws_nodes = True
     charges_failed_jobs = False  # its Workload is finished
+    # The names of the orders and choices that this class adds. A proof is used only if it covers them all.
     races = frozenset({"freed room", "sleeping workloads", "waking queues", "tied nodes", "slow victims"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
-        """Admitted jobs create their pods in any order, and kube-scheduler retries the waiting ones in any order."""
+        """Yield the steps that can happen instead of a whole cycle.
+
+        Admitted jobs create their pods in any order, and kube-scheduler retries the waiting ones in any order.
+        """
         single = self.single_bindings(state)
+        # Binding one pod is a step of its own only if several workloads compete, or if a pod may preempt another.
         racing = single if len(single) > 1 or (single and _pods_may_preempt(model.cluster)) else ()
         yield from dict.fromkeys((*super().actions(model, state), *racing))
+        # Under a ResourceQuota, creating a pod is a step too, if some controller has a pod to create.
         if state.base.resource_quotas and len(model.controllers.create(state).steps) > len(state.steps):
             yield Action(Event.CREATE)
+        # Only at the snapshot, before any step, is it unknown which Workloads Kueue has already set aside.
         if state.is_settling and not state.steps:
             yield from (Action(Event.CYCLE, names) for names in _without_set_aside(model, state))
         if state.memory is True:
             yield from (Action(Event.CYCLE, names) for names in _early_queues(state))
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
-        """Its memory is whether it has yet to return to all its queues after a change."""
+        """Note in the memory that Kueue has yet to return to all its queues."""
         yield replace(state, memory=True)
 
     def may_evict(self, cluster: Cluster) -> bool:
         return settings_of(cluster).preempts or _pods_may_preempt(cluster) or has_unequal_priorities(cluster)
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
+        """Run Kueue and kube-scheduler until nothing changes, and return their decisions.
+
+        ``known`` is a run on this cluster that the caller already has. It is reused unless it has a loop, or may depend
+        on the order in which the victims of a preemption stop. Otherwise the schedulers run, in that order of the
+        victims which the search chooses. If they find a loop, they run again without the Workloads that it holds up.
+        """
         check_names("kueue", self.options, [TIE_SEED])
         has_gangs = any(app.is_gang and app.members > 1 and app.queue != UNMANAGED for app in cluster.applications)
         assumed = (_ALL_PODS,) if has_gangs else ()
         if known and isinstance(known.state, Changes) and not (known.state.has_loops or known.state.has_uneven_victims):
             return _cycle(known.placement, known.caveats + assumed, known.state)
+        # Drop the features that this scheduler's model lacks, with a caveat for each.
         reduced, caveats = reduce_with_caveats(cluster, self.policy.features, "kueue")
         refuse_too_many_pods(reduced)
         withheld: dict[str, str] = {}  # the Workloads that a repeated run leaves out, each with its reason
         looping: set[str] = set()
-        kept = self.tables(cluster)
+        kept = self.tables(cluster)  # what earlier cycles have computed
         kept.apply_tie_seed(self.options)
         result, run = admit_and_bind(reduced, withheld, kept)
         others = in_other_orders(reduced, run)
         caveats += tuple(order_caveats(others))
         loops = [Loop(gangs, order.condition) for order in others for gangs in order.loops]
-        # Victims that stop late are slow. Each other order of them is one outcome for the search to choose.
+        # ``slow`` are the victims that release their quota after all others. It is empty if all stop at once.
+        # The search chooses among the orders that give different results.
         slow = self.choices.choose_once([(), *(order.slow for order in others)], "slow victims") if self.choices else ()
         if slow:
             result, run = admit_and_bind(reduced, withheld, kept, slow=slow)
@@ -115,6 +145,7 @@ class KueueScheduler(Scheduler):
                 loops += (Loop(tuple(gangs)) for gangs in run.loops.values())
             # A loop has no last state. Its cohort stays as it is, and its members can neither start nor finish.
             members = {name for loop in run.loops.values() for name in loop}
+            # ``run.loops`` is keyed by the root cohort, which is the last on a queue's path.
             stopped = (
                 workload.name
                 for workload in run.workloads.values()
@@ -132,7 +163,10 @@ class KueueScheduler(Scheduler):
         return replace(cycle, has_woken=memory is True, has_victim_race=bool(others), loops=tuple(loops))
 
     def with_only(self, cluster: Cluster, gangs: Sequence[str]) -> Cluster:
-        """A Workload is queued even if none of its pods exists."""
+        """Return the cluster in which only these gangs wait.
+
+        A Workload is queued even if none of its pods exists, so the other waiting Workloads are removed too.
+        """
         cluster, names = super().with_only(cluster, gangs), set(gangs)
         settings = cluster.settings.kueue
         if settings is None:
@@ -141,6 +175,7 @@ class KueueScheduler(Scheduler):
         return replace(cluster, settings=replace(cluster.settings, kueue=replace(settings, workloads=workloads)))
 
     def admit(self, cluster: Cluster) -> Cycle:
+        """Run Kueue alone, without binding a pod. If that ends in a loop, decide nothing: `cycle` handles loops."""
         placement, run = admit(reduce_with_caveats(cluster, self.policy.features, "kueue")[0])
         if run.loops:
             return super().admit(cluster)
@@ -151,7 +186,11 @@ class KueueScheduler(Scheduler):
         return Cycle(bind_admitted(reduced, self.tables(cluster)).placement)
 
     def places_singly(self, gang: Gang) -> bool:
-        """Kueue chooses the nodes of a gang with a topology, so the order of its pods changes nothing."""
+        """Return whether one waiting pod of the gang can be bound without the others.
+
+        That holds for an admitted gang, unless it has a topology: then Kueue chooses its nodes, so the order of its
+        pods changes nothing. Without quota, it holds only for independent pods that Kueue does not manage.
+        """
         return (
             not gang.definition.all_topology
             if gang.status.holds_quota
@@ -163,6 +202,7 @@ class KueueScheduler(Scheduler):
         return gang.status.holds_quota or gang.name not in workloads_in(state)
 
     def may_admit_otherwise(self, state: State, gang: str) -> bool:
+        """Return whether the free quota can decide the flavor of a waiting Workload, or its number of pods."""
         flavors = Flavors(settings_of(state.base))
         workload = flavors.workloads.get(gang)
         if workload is None or workload.admission or workload.queue not in flavors.queues:
@@ -173,24 +213,37 @@ class KueueScheduler(Scheduler):
         return has_choice_of_flavor or any(pod_set.min_count < pod_set.count for pod_set in workload.pod_sets)
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
-        """kube-scheduler binds the pods that a ResourceQuota admits, however few, and those of each stage."""
+        """Return the Workloads of a snapshot whose pods are bound one by one from the start.
+
+        kube-scheduler binds the pods that a ResourceQuota admits, however few. It also binds those of each stage, if a
+        job creates its pods in stages.
+        """
         limited = {charge.gang for quota in cluster.resource_quotas for charge in quota.charges}
         limited.update(gang.name for gang in cluster.statuses if runs_in_stages(cluster, gang))
         return limited.intersection(workload.name for workload in settings_of(cluster).workloads)
 
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
+        """Release the quota of the pods that have succeeded. ``groups`` are pairs of a gang and a task group."""
         return with_reclaimed(state, {name for name, _ in groups})
 
     def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
         return with_reclaimed(state, {gang})
 
     def shared(self, state: State, gang: Gang) -> set[Hashable]:
+        """Return keys for what the gang competes for in Kueue. Gangs with a common key must be searched together.
+
+        Under blockAdmission, any Workload can hold up any other, so all have one key. With fair sharing or a StrictFIFO
+        queue, the whole cohort has one. Otherwise there is a key for each flavor of the cohort that the gang holds or
+        may use.
+        """
         settings, flavors = settings_of(state.base), Flavors(settings_of(state.base))
         workload = flavors.workloads.get(gang.name)
         if workload is None or workload.queue not in flavors.queues:
             return set()
         if settings.pods_ready and settings.pods_ready.block_admission:
             return {"blockAdmission"}
+        # A queue's name is a path such as root.COHORT.QUEUE. Without a cohort, the first two parts are the queue
+        # itself.
         queue, cohort = flavors.queues[workload.queue], workload.queue.split(".")[:2]
         has_strict_queue = any(other.strict_fifo and other.name.split(".")[:2] == cohort for other in settings.queues)
         if settings.fair_sharing or has_strict_queue:
@@ -203,6 +256,7 @@ class KueueScheduler(Scheduler):
     # Admissions
 
     def before_binding(self, state: State, cycle: Cycle) -> State:
+        """Record the admissions and evictions of a cycle. A plain `Cycle` comes from a step that has none."""
         if not isinstance(cycle, _Cycle):
             return state
         known = workloads_in(state) if cycle.workloads else {}  # a queue may have moved to another cohort since
@@ -213,6 +267,7 @@ class KueueScheduler(Scheduler):
         return with_workloads(replace(state, looping=cycle.looping, memory=memory), changed)
 
     def visible_settings(self, state: State) -> Settings:
+        """Return the settings with only the present Workloads, and mark those with pods yet to be created."""
         settings = state.base.settings
         if settings.kueue is None:
             return settings
@@ -224,6 +279,11 @@ class KueueScheduler(Scheduler):
         return replace(settings, kueue=replace(settings.kueue, workloads=tuple(workloads)))
 
     def key(self, state: State) -> Hashable:
+        """Return the part of Kueue's records by which the search tells two states apart.
+
+        It has the admissions, the requeues after timeouts, the Workloads that only wait for blockAdmission, and those
+        whose preemption has moved them back in their queue. Of the times of these events, it keeps only the order.
+        """
         settings = settings_of(state.base)
         present = list(present_workloads(state))
         held = [workload for workload in present if workload.admission]
@@ -287,7 +347,9 @@ def _early_queues(state: State) -> Iterator[tuple[str, ...]]:
 def _without_set_aside(model: Model, state: State) -> Iterator[tuple[str, ...]]:
     """Yield the waiting gangs without the Workloads that one queue, or each, may have set aside before the snapshot.
 
-    The Workloads behind those become heads earlier, and so meet other heads of their cohort.
+    Kueue tries the first Workload of each queue, its *head*. Unless the queue is StrictFIFO, a head that does not fit
+    is set aside, and a snapshot does not show that. The Workloads behind it become heads earlier, and so meet other
+    heads of their cohort. Here a Workload may have been set aside if it is refused even when only its own queue waits.
     """
     settings, lines = settings_of(state.base), _waiting_by_queue(state)
     strict, refused = {spec.name for spec in settings.queues if spec.strict_fifo}, list[frozenset[str]]()

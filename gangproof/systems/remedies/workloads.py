@@ -3,8 +3,14 @@
 For example, a Job has ``priorityClassName: hihg``, so the API server refuses its pods. If a class ``high`` exists, the
 remedy corrects the name. Otherwise it creates the class.
 
-Each function yields settings, which the search for fixes tries and verifies. ``minimums.py`` and ``deletions.py`` have
-the other remedies about workloads.
+`references` and `releases` yield settings, which the search for fixes tries and verifies. The other functions are
+helpers, which the remedies of single systems use too. ``minimums.py`` and ``deletions.py`` have the other remedies
+about workloads.
+
+A *gang* is a group of pods that must start together. A `Scope` is one problem: its gangs, each with the cause for which
+it waits. A `Work` has the objects of one gang: the ``owners`` that the user has submitted, and the ``dependents`` that
+controllers have made from them. A `Setting` offers changes to try; `one_of` and `switch` build one, here always with a
+single change. Fixes are ranked by their `Risk`: CAUSE only removes the cause, and ranks before WORKLOAD.
 """
 
 from __future__ import annotations
@@ -24,10 +30,11 @@ from reference.manifests.core.templates import text_at
 from reference.manifests.kueue.management import QUEUE_NAME
 
 SPARK_FLAG: Final = " (the Spark operator needs --enable-batch-scheduler)"
+"""Follows the text of a change that gives a Spark application a batch scheduler."""
 
 
 def creation(scope: Scope, text: str, manifest: dict[str, Any], effects: Sequence[Edit] = ()) -> Setting:
-    """Return the setting that creates a missing object."""
+    """Return the setting that creates a missing object. ``effects`` are the fields that change as a result."""
     addition, step = scope.source.addition(manifest), create(Phase.CREATE, manifest)
     return one_of(Change(text, Risk.CAUSE, additions=(addition,), steps=(step,), effects=tuple(effects)))
 
@@ -39,7 +46,7 @@ def renamed(work: Work, keys: Sequence[str], old: str, new: str) -> list[Edit]:
 
 
 def missing_names(scope: Scope, kind: str) -> list[str]:
-    """Return the objects of one kind that the gangs refer to in vain."""
+    """Return the names of the objects of one kind that the gangs refer to, and that do not exist."""
     causes = (why.details for _, why in scope.with_cause(ReasonCode.MISSING_OBJECT))
     return list(dict.fromkeys(str(details["name"]) for details in causes if details.get("kind") == kind))
 
@@ -54,6 +61,8 @@ def references(scope: Scope) -> Iterator[Setting]:
         yield creation(scope, f"create PriorityClass {name} with the value 0", {**manifest, "value": 0})
     for gang, why in scope.with_cause(ReasonCode.MISSING_OBJECT):
         work, old = scope.work(gang.name), str(why.details.get("name"))
+        # kube-scheduler is called "default-scheduler" in a pod. `closest` gives a name however unlike it is, and
+        # `intended` only for a likely misspelling. Only the field that has the missing name gets an edit.
         scheduler = closest(old.replace("kube-", "default-"), SCHEDULER_NAMES)
         for key, new in (("schedulerName", scheduler), ("priorityClassName", intended(old, classes))):
             edits = renamed(work, [key], old, new) if new else []
@@ -68,6 +77,7 @@ def releases(scope: Scope) -> Iterator[Setting]:
         specs = (mapping for owner in work.owners for mapping in mappings(owner.spec))
         edits = [assign(spec, "suspend", False) for spec in specs if spec.mapping().get("suspend") is True]
         if edits:
+            # Kueue resumes a job of its queues when it admits it. Resuming such a job by hand skips the admission.
             is_queued = any(QUEUE_NAME in owner.labels() for owner in work.owners)
             text = f"resume {work.title}"
             if is_queued:
@@ -77,6 +87,7 @@ def releases(scope: Scope) -> Iterator[Setting]:
         work, gate = scope.work(gang.name), why.details.get("gate")
         pods = [dependent.spec for dependent in work.dependents if dependent.kind == "Pod"]
         edits = []
+        # Edit the pods if they exist, and otherwise the templates from which they will be made.
         for spec in pods or [template.spec for template in work.templates()]:
             gates = spec.list_of("schedulingGates")
             kept = [other.value for other in gates if text_at(other, "name") != gate]

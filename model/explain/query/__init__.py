@@ -8,13 +8,16 @@ expression, read but never executed: only the syntax that is listed here has a m
     operators    + - * // %   == != < <= > >= (also in chains)   and or not & | ~   x if c else y
                  in (A, B), in SET, in QUEUE, not in
     functions    all any count sum min max (... for a in App), implies(p, q), ite(c, x, y)
-    held         len(SET), len(QUEUE), len(CHANNEL), SET == {}, CHANNEL == []
+    containers   len(SET), len(QUEUE), len(CHANNEL), SET == {}, CHANNEL == []
     of the spec  its helpers, as in used(node1), and the names of its properties of one state
     elements     holder == app1, node[p] != none, holder == boss[a]
 
 It is read into the expressions of `model.language`, so every engine can ask it. This file has the entry points, and
 `reader` translates the syntax tree. The language cannot name a single element, so ``app1`` becomes a symbol, and the
 `Query` keeps its value.
+
+An *element* is one member of a sort, as ``app1`` is of ``App``. A *symbol* is a bound variable, which its ``uid``
+identifies. A *raw* value is the integer that encodes a value: an element, a member of an enum or a bool.
 """
 
 from __future__ import annotations
@@ -47,7 +50,10 @@ class Query:
 
     @property
     def condition(self) -> Expr:
-        """A boolean query without free symbols, in which named elements are bound to their values."""
+        """The query as a condition that needs no ``elements``.
+
+        Each named element is bound by an ``any`` over a domain that has only its value.
+        """
         symbols = tuple(_only(uid, raw) for uid, raw in self.elements.items())
         return Quantified("any", symbols, self.expr) if symbols else self.expr
 
@@ -65,6 +71,7 @@ def read_condition(machine: Machine, text: str) -> Query:
     if query.type != BOOL:
         raise QueryError(f"{text!r} is {query.type}, expected a condition")
     # A helper may index by an element that is none. Such a state does not meet the condition.
+    # ``defined`` is None if the expression has a value in every state.
     defined = definedness(query.expr)
     return query if defined is None else replace(query, expr=defined & query.expr)
 
@@ -97,8 +104,10 @@ def parsed(text: str) -> ast.expr:
 
 
 def _query(machine: Machine, text: str, tree: ast.expr, helpers: Mapping[str, Helper] | None = None) -> Query:
+    """Translate the syntax ``tree`` of ``text`` into a query. Raises QueryError, which quotes the text."""
     reader = Reader(machine, helpers)
     try:
+        # A bare word can have several meanings. `settled` picks its only one, as no type is expected here.
         expr = reader.settled(reader.read(tree, {}), None)
         Grounder(machine).ground(expr, reader.elements)  # refuses what may leave 64 bits
     except QueryError as error:
@@ -113,7 +122,7 @@ def _query(machine: Machine, text: str, tree: ast.expr, helpers: Mapping[str, He
 
 
 def member(machine: Machine, query: Query, raw: int) -> int | bool | str:
-    """The value ``raw`` of ``query`` in the spec's words."""
+    """Decode a ``raw`` value of ``query``: the name of an enum's member, a bool, or the integer itself."""
     if isinstance(query.type, EnumType):
         enum_member: enum.Enum = query.type.members[raw]
         return enum_member.name

@@ -1,8 +1,16 @@
 """What a snapshot keeps of metadata, conditions, pods and pod templates.
 
-A pod may have credentials in its variables, arguments and annotations, so a snapshot keeps only what a reader needs.
-Of a container, that is its name, resources, ports and restart policy. Of the annotations, it is those listed here.
-``workloads`` explains how to read a rule.
+A pod may have credentials in its variables, arguments and annotations, so a snapshot keeps very little of them.
+Of a container, it keeps the name, resources, ports and restart policy. Of the annotations, it keeps those listed here.
+
+A *snapshot* is a copy of a cluster's objects with only the fields that an analysis needs. Each constant here is a
+*rule*, which has the shape of the value that it keeps. ``fields("weight", name=NAME)`` keeps ``weight`` as it is, and
+``name`` as a name, which ``--anonymize`` replaces. Any other field keeps only its key, so that the analysis can warn
+that it ignores the field. Such a warning is a *caveat*. ``only`` is like ``fields``, but drops the other fields whole.
+
+``plus`` adds fields to a rule, ``each_of`` gives several fields the same rule, and the rule of a list applies to each
+element. ``VALUE`` keeps a scalar as it is, and ``PRESENCE`` only whether a value is set. ``KEY``, ``USER`` and the like
+are other kinds of names. ``AMOUNTS`` maps resources to quantities.
 """
 
 from __future__ import annotations
@@ -40,6 +48,7 @@ from reference.manifests.core.storage import OLD_CLASS, SELECTED_NODE
 from reference.manifests.fields import ANNOTATIONS as UNMODELLED_ANNOTATIONS
 from reference.parsing.commands import stand_in
 
+# The arguments are the rule for the keys, the rule for the values, and other rules for the values of particular keys.
 LABELS: Final = Map(KEY, NAME, {"yunikorn.apache.org/username": USER, "app.kubernetes.io/version": TAG})
 _REQUIREMENT: Final = fields("operator", key=KEY, values=NAME)
 SELECTOR: Final = fields(matchLabels=LABELS, matchExpressions=_REQUIREMENT)
@@ -75,7 +84,7 @@ _PLACEMENT: Final[dict[str, Rule]] = {
 
 
 def _ignoring_case(rule: Struct) -> Rule:
-    """Go matches the keys of JSON without case."""
+    """Match keys in any case, as YuniKorn's Go code does when it reads JSON. An unknown field keeps only its key."""
     members = {key.lower(): member for key, member in rule.members.items()}
     return Selected(lambda key: members.get(key.lower(), PRESENCE))
 
@@ -91,6 +100,7 @@ def _under(domain: str, keys: str, rule: Rule) -> dict[str, Rule]:
     return {f"{domain}/{key}": rule for key in keys.split()}
 
 
+# One entry of the JSON list in YuniKorn's annotation task-groups.
 _TASK_GROUP: Final = fields(
     "minMember", name=NAME, minResource=AMOUNTS, labels=LABELS, annotations=only(), **_PLACEMENT
 )
@@ -132,7 +142,7 @@ _ANNOTATIONS: Final[dict[str, Rule]] = {
 
 
 def _annotation(key: str) -> Rule | None:
-    """An annotation that only causes a caveat keeps its key. Any other unlisted one is dropped."""
+    """Return the rule for one annotation, or None to drop it. One that only causes a caveat keeps just its key."""
     is_caveat = key in UNMODELLED_ANNOTATIONS or key.startswith("volcano.sh/oversubscription-")
     return _ANNOTATIONS.get(key, PRESENCE if is_caveat else None)
 
@@ -149,11 +159,15 @@ METADATA: Final = UNLABELLED_METADATA.plus(labels=LABELS)
 
 
 def conditions(with_message: str = "") -> Struct:
-    """Return the rule for conditions. Only the listed types keep their message: others can quote logs and commands."""
+    """Return the rule for the conditions of a status. ``with_message`` lists types, separated by spaces.
+
+    Only those types keep their message, because the others can quote logs and commands.
+    """
     types = with_message.split()
 
     def finish(condition: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:
-        if kept.get("type") != condition.get("type"):  # a private type has private reasons
+        # If --anonymize has replaced the type, it is a private one, and its reasons are private too.
+        if kept.get("type") != condition.get("type"):
             kept.pop("reason", None)
         return kept if condition.get("type") in types else {key: kept[key] for key in kept if key != "message"}
 
@@ -161,6 +175,11 @@ def conditions(with_message: str = "") -> Struct:
 
 
 def _with_image_and_command(container: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:
+    """Finish the ``kept`` copy of a container: remove an image that was not kept, and add a stand-in for the command.
+
+    A few commands say when a workload ends. The stand-in is recognised in the same way, but has none of the user's
+    text. Any other command is dropped.
+    """
     if not kept.get("image"):
         kept.pop("image", None)
     return kept | stand_in(container)
@@ -183,6 +202,7 @@ CONTAINER: Final = replace(
     ),
     finish=_with_image_and_command,
 )
+# A claim is a PersistentVolumeClaim, or the template of one.
 CLAIM_SPEC: Final = only(
     "accessModes volumeMode",
     **each_of("volumeName storageClassName", NAME),

@@ -1,7 +1,16 @@
 """What a snapshot keeps of queues, PodGroups and the other objects of schedulers.
 
 Nearly all of their spec is about scheduling, so it is kept, with its names marked for ``--anonymize``. Of a status we
-keep only what a reader needs, such as the quota that a Workload holds. ``workloads`` explains how to read a rule.
+keep only what the analysis reads, such as the quota that a Workload holds. ``PARTS``, at the end, has the result.
+
+A *snapshot* is a copy of a cluster's objects with only the fields that an analysis needs. Each constant here is a
+*rule*, which has the shape of the value that it keeps. ``fields("weight", name=NAME)`` keeps ``weight`` as it is, and
+``name`` as a name, which ``--anonymize`` replaces. Any other field keeps only its key, so that the analysis can warn
+that it ignores the field. Such a warning is a *caveat*. ``only`` is like ``fields``, but drops the other fields whole.
+
+``plus`` adds fields to a rule, ``each_of`` gives several fields the same rule, and the rule of a list applies to each
+element. ``KEY``, ``RESOURCE`` and ``GROUP`` are other kinds of names, and ``AMOUNTS`` maps resources to quantities.
+``Map`` has a rule for keys and one for values. ``conditions`` takes the types of conditions that keep their message.
 """
 
 from __future__ import annotations
@@ -77,7 +86,11 @@ _DOMAIN_NAMES: Final = only(**each_of("prefix suffix roots", NAME))
 
 
 def _whole_names(stated: Any, names: Names) -> Any:
-    """Kueue cuts a common prefix and suffix off the values, which can be in the middle of a word."""
+    """Keep the names of the topology domains that Kueue has assigned, each as a whole name.
+
+    Kueue stores ``node-1`` and ``node-2`` as a common prefix, a common suffix and the ``roots`` between them. The cut
+    can be in the middle of a word, so the parts are joined before ``names`` anonymizes them.
+    """
     match stated:
         case {"roots": list(roots)}:
             whole = [f"{stated.get('prefix') or ''}{root}{stated.get('suffix') or ''}" for root in roots]
@@ -180,4 +193,4 @@ PARTS: Final[dict[tuple[str, str], tuple[Struct, Struct]]] = {
         _GROUP_STATUS,
     ),
 }
-"""The rules for the spec and the status of each kind."""
+"""By API group and kind, the rule for the spec and the rule for the status. An empty ``only()`` keeps nothing."""

@@ -2,7 +2,10 @@
 
 A rule has the shape of the value that it keeps. ``fields("replicas paused", queue=NAME)`` keeps ``replicas`` and
 ``paused`` as they are, and ``queue`` as a name, which ``--anonymize`` replaces. Of any other field it keeps only the
-key, so that the field can still cause a caveat. ``only`` is the same, but drops the other fields whole.
+key, so that the analysis can warn that it ignores the field. ``only`` is the same, but drops the other fields whole.
+
+``plus`` adds fields to a rule, and the rule of a list applies to each element. ``VALUE`` keeps a scalar as it is, and
+``PRESENCE`` only whether a value is set. A *snapshot* is the copy of a cluster's objects that such rules leave.
 
 The rules for Jobs, Ray, Spark and Kubeflow are in modules of their own.
 """
