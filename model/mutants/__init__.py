@@ -1,6 +1,8 @@
 """Mutation testing of a spec's properties: `generation` makes the mutants, and `judging` explores each one.
 
-A mutant is one slip in the spec's source. A slip in a helper therefore also changes each property that calls the
-helper, which is how a property comes to check nothing. In contrast, `vacuity` applies the slips only to actions,
-because it asks whether a property can fail at all.
+A *mutant* is the spec with one small mistake in its source, such as a changed comparison or a wrong variable. Good
+properties notice the mistake. A mistake in a helper function changes the actions that call it, and also the properties
+that do. Such a property may then agree with the wrong actions, and so check nothing.
+
+`vacuity` asks another question: whether a property can fail at all. So its mutants change only the actions.
 """

@@ -4,14 +4,20 @@ A spec is a Python function, which could build a different machine for each argu
 whose sorts have any size and whose open numbers are uninterpreted constants. This package shows that every machine the
 function can return is an instance of that one. A mistake here gives a false proof, which no certificate notices.
 
-The argument:
+A *sort* is a kind of element, such as ``Gang``, and a *size* is a parameter that says how many there are. A parameter
+is *open* if the proof is to cover all its values. A *stand-in* is passed in its place: an object that *carries* one
+ordinary value, and records what the function does with it. A *path* is one sequence of outcomes of the function's
+comparisons. A spec wraps a computation in `by_size` to have the proof cover every result that it could give. An
+*excuse* accepts that a machine is too small to reach some action or premise. An *end* is a bound of a variable's range.
+
+The argument (the example at the end follows it through):
 
 1. Uses. The function is called on stand-ins (`open_values`) for the open parameters. They become terms in expressions,
    constants and initial values. Every other use that could reveal a value is refused, except inside `by_size`, whose
    result is unknown to the proof but for what `open_results` establishes. A stand-in is not asked about ``is``,
    ``type`` or a call of compiled code, so `probes` traces the function for those, and `callees` lists the harmless
    ones. `excuses` refuses a spec that reads back what `by_size` has decided.
-2. Comparisons. So only they can steer the function, and `paths` takes every outcome that z3 cannot rule out
+2. Comparisons. Nothing else can steer the function, and `paths` takes every outcome that z3 cannot rule out
    (`regions`). Any values therefore lead down one of the paths. All paths must build the same machine (`forms`), or one
    with fewer actions. That one has fewer runs, so it inherits safety; deadlock freedom and liveness are then UNKNOWN.
 3. Rejected values. A path that ends in a ``raise`` or ``assert`` of the spec is outside the claim (`rejections`). A

@@ -3,6 +3,8 @@
 A *number* is an integer parameter or one item of a tuple, such as ``cpu[0]``. A `box` gives each number a range, and a
 *set* gives each one value, as in ``cpu=1,3 quota=2``. A *plain* check builds and searches one set, as `check` does
 without ranges. A number is *open* while a stand-in takes its place, which records what the spec does with it.
+A *program* is the spec's machine without quantifiers, over numbered cells of the state. A *path* is one sequence of
+outcomes of the comparisons in the spec's function. A spec may wrap any other use of a number in `by_size`.
 
 Why a verdict of HOLDS covers every set:
 

@@ -5,6 +5,10 @@ z3 cannot reason about a sum over any number of jobs, and is erratic with quanti
 *counter*, which that step is proved to raise by 1. A fact about all jobs is stated only for the few that the question
 names, such as ``a``. What is left is arithmetic over a few unknowns.
 
+A *sort* is a kind of element, such as ``Job``, and its *size* is the number of its elements. A *step* is an action with
+unknown arguments, or the start of a run. The *search* is the sibling package, which guesses invariants but is not
+trusted. *Stages* are a chain of facts that ends in a contradiction, and a *rank* is a number that the steps lower.
+
 - `effects` expresses a value after a step in terms of the state before it.
 - `sums`, `linear` and `terms` turn sums over sorts into counters, and `obligations` proves each rewriting.
 - `ground` instantiates the quantifiers over the `signature`. The solver sees none, so its answers are stable.
@@ -17,5 +21,6 @@ names, such as ``a``. What is left is arithmetic over a few unknowns.
 
 The prover assumes these facts about finite sums of terms that it has proved non-negative: the sum is non-negative, it
 is at least the total of any distinct elements (or rows), and if it is positive then so is some term. It also assumes
-that a sum of zeros is zero, and that a fixed map is a function. `termwise` states its own laws.
+that a sum of zeros is zero, and that a fixed map is a function. `termwise` states its own laws. A *row* is the
+part of a sum over several sorts that belongs to one element, such as one job's pods on all nodes.
 """

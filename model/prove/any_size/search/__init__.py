@@ -9,7 +9,8 @@ Lemmas:
 - `guesses` suggests linear `relations` and short `clauses` over the spec's own terms and conditions, its `phrases`.
   They must hold in random `walks`. `entries` and `admission` add what remains true of a guard after its step.
 - `candidates` fills a few templates from small instances, which is faster for a large spec.
-- `attempts` orders both kinds, the cheapest first. `weights` chooses the sums that a query compares.
+- `attempts` orders the candidates of both sources, the cheapest first. `weights` chooses the sums that a query
+  compares.
 - `support` searches them for an inductive invariant. Guessing, its `evaluation` and all `tries` share one `budget`.
 
 Deadlock freedom and liveness:
@@ -19,5 +20,6 @@ Deadlock freedom and liveness:
 - If runs can loop, `tails` argues about what holds from some point on. It follows `plans` of `deductions`, which are
   made of `measures` and tested on `waiting_steps`.
 
-If no proof results, `refutation` searches for a real violation, at the `points` that the smallest `failures` suggest.
+If no proof results, `refutation` searches for a real violation, at the sizes and values (`points`) that the smallest
+`failures` suggest. A *failure* is a state, reachable or not, from which one step breaks what was to be proved.
 """

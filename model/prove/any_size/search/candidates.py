@@ -6,6 +6,14 @@ states, the candidate is that a pending application has no pods. `support` decid
 
 A *scope* is the elements that an expression is about: ``(a,)`` in the example, and ``()`` for a total over everything.
 An *atom* is a number that is not taken apart further: a cell, or a sum.
+
+A *sort* is a kind of element, such as ``Node``, and a symbol such as ``n`` stands for any of its elements. A `Read` is
+a cell of a state variable, and a `Lookup` is an entry of a constant or of a parameter whose value the proof leaves
+open. A `Candidate` says that its body holds for all its symbols. Its claim is None here, which marks it as a guess.
+`same`, `both`, `no` and their like build expressions, `ghost` builds a sum, and `key_of` is equal for equal ones.
+
+`Vocabulary` collects the spec's terms and conditions, and `candidates` fills the templates with them. There are two
+further sources: `related_by` suggests terms from an action's writes, and `lasting_guards` makes candidates of guards.
 """
 
 from __future__ import annotations
@@ -50,11 +58,12 @@ from model.prove.any_size.logic.linear import Linear, linear
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.search.evaluation import Evaluator, distinct
 
-# In one term, and for one scope. Each pair of atoms gives two more terms.
+# The most atoms in one term, and the most that are used for one scope. Each pair of them gives two more terms.
 _MAX_ATOMS = 12
-# In a scope. A template is evaluated for each choice of its elements.
+# The most symbols in a scope. A template is evaluated for each choice of its elements.
 _MAX_SYMBOLS = 3
-# The sets to try grow with this power. Four is enough for a pod that is pending, parked, placed or leaving.
+# The largest set that `_covers` tries. The number of sets grows with this power. Four is enough for a pod that is
+# pending, parked, placed or leaving.
 _MAX_COVER = 4
 _ZERO: Final = Const(0)
 
@@ -83,6 +92,7 @@ class Vocabulary:
             self._learn(expr)
 
     def _learn(self, expr: Expr) -> None:
+        """File ``expr`` and each of its subexpressions under the kind that it is, if any."""
         if isinstance(expr, Read):
             if expr.type == BOOL:
                 self._add(self.flags, expr)
@@ -100,7 +110,8 @@ class Vocabulary:
             self._learn(child)
 
     def _counted(self, expr: Quantified) -> None:
-        """Where the spec asks whether any element has a flag, lemmas count them. That needs no witness."""
+        """Where the spec asks whether any element has a flag, add the count of those elements as an atom. Unlike "some
+        element has it", a count does not make the prover name a further element."""
         flag = expr.body if expr.kind == "any" else no(expr.body)
         if isinstance(flag, Read) and not list(free_symbols(expr)):
             count = ghost(expr.symbols, ite_of(flag, ONE, _ZERO))
@@ -108,6 +119,8 @@ class Vocabulary:
             self.absences.setdefault(key_of(count), same(count, _ZERO))
 
     def _compared(self, difference: Expr) -> None:
+        """Add the difference of the two sides of a comparison as a term. Its constant is dropped, because the bound
+        comes from the samples."""
         form = linear(difference)
         form.constant = 0
         self._add_term(form)
@@ -116,6 +129,8 @@ class Vocabulary:
         self._add_term(Linear(0, plain))
 
     def _add_term(self, form: Linear) -> None:
+        """Add ``form``, a sum of atoms times coefficients, if it has several. Its first coefficient is made
+        positive."""
         if 2 <= len(form.parts) <= _MAX_ATOMS and all(_is_atom(atom) for _, atom in form):
             first, _ = next(iter(form))
             sign = -1 if first < 0 else 1
@@ -163,8 +178,11 @@ class Vocabulary:
 
 
 def related_by(action: Action) -> Iterator[Expr]:
-    """Comparisons that the writes of ``action`` suggest: a cell with its new value, and a number that it changes with
-    the count of the elements that have the enum member which it assigns."""
+    """Equations that the writes of ``action`` suggest. They only supply terms to a `Vocabulary`, and need not hold.
+
+    One kind equates a cell with the value that is assigned to it. The other is for an action that sets ``state[j]`` to
+    RUNNING and also changes a total ``used``. It equates ``used`` with the count of running jobs.
+    """
     numbers = [Read(u.variable, ()) for u in action.updates if not u.indices and _is_tally(u)]
     for update in action.updates:
         if not update.adds:
@@ -176,10 +194,12 @@ def related_by(action: Action) -> Iterator[Expr]:
 
 
 def _is_tally(update: Update) -> bool:
+    """Whether ``update`` changes a number by ``+=``, or computes it from its old value."""
     return update.value.type == INT and (update.adds or update.variable.name in variables_in(update.value))
 
 
 def _is_plain(atom: Expr) -> bool:
+    """Whether ``atom`` is a cell or an entry of a table, or a sum of such without a condition."""
     return isinstance(atom.body if isinstance(atom, Quantified) else atom, Read | Lookup)
 
 
@@ -208,9 +228,10 @@ def candidates(
 def lasting_guards(steps: Iterable[Step], samples: Samples) -> Iterator[Candidate]:
     """Candidates that a guard about all elements stays true for as long as a flag that its action sets."""
     for step in steps:
+        # Only guards that mention no argument of the action, and do not say that some element exists.
         closed = [guard for guard in step.guards if not list(free_symbols(guard)) and not witnesses(guard)]
         universal = [guard for guard in closed if any(isinstance(part, Quantified) for part in walk(guard))]
-        if not step.action:
+        if not step.action:  # the start of a run
             continue
         for update in step.action.updates:
             if update.value.type == BOOL and is_const(update.value, 1):
@@ -224,7 +245,7 @@ def lasting_guards(steps: Iterable[Step], samples: Samples) -> Iterator[Candidat
 
 
 class _InScope:
-    """Templates over the elements of one scope."""
+    """Templates over the elements of one scope. A *row* is a sampled state with one choice of those elements."""
 
     def __init__(self, vocabulary: Vocabulary, scope: Scope, samples: Samples) -> None:
         self._vocabulary: Final = vocabulary
@@ -238,6 +259,7 @@ class _InScope:
     def bodies(self, with_pairs: bool) -> Iterator[Expr]:
         """Yield each template that holds in the samples, without its quantifier."""
         vocabulary, scope = self._vocabulary, self._scope
+        # ``get`` gives the expressions of just this scope, and `within` also those about only some of its elements.
         atoms = list(vocabulary.atoms.get(scope, {}).values())[:_MAX_ATOMS]
         pairs = [e for a, b in itertools.combinations(atoms, 2) for e in (plus(a, b), minus(a, b))]
         terms = [*vocabulary.terms.get(scope, {}).values(), *(pairs if with_pairs else ())]
@@ -249,24 +271,30 @@ class _InScope:
             for a in vocabulary.within(vocabulary.atoms, scope)[:_MAX_ATOMS]
             for c in (same(a, _ZERO), op_of(">", BOOL, a, _ZERO))
         ]
+        # Constant bounds, as in "a pending job holds 0".
         for term in {key_of(t): t for t in [*plain, *terms]}.values():
             yield from self._bounded(term, cases)
+        # A parameter as the bound, as in ``used <= quota``.
         for parameter in vocabulary.within(vocabulary.parameters, scope):
             for term in (*atoms, *pairs):
                 yield from self._against(term, parameter, cases if with_pairs else ())
+        # The spec's own comparisons, which may hold only while no element has some flag.
         for term in vocabulary.within(vocabulary.terms, scope):
             yield from self._bounded(term, cases)
             for absence in vocabulary.absences.values():
                 yield from self._bounded(term, cases, given=absence)
+        # An atom may be constant while another is 0 or positive, or be positive only together with others.
         for term in atoms:
             yield from self._bounded(term, [TRUE, *counts, *vocabulary.absences.values()], equal_only=True)
             yield from self._accompanied(term, [other for other in atoms if other is not term], cases)
+        # A case may restrict an enum to some members, or decide a flag.
         for member in vocabulary.members.get(scope, {}).values():
             yield from self._among(member, [*cases, *counts])
         for flag in vocabulary.flags.get(scope, {}).values():
             yield from self._one_way(flag, [*cases, *counts])
 
     def _values(self, expr: Expr) -> Column:
+        """The value of ``expr`` in each row, cached."""
         if id(expr) not in self._columns:
             self._kept.append(expr)
             self._columns[id(expr)] = np.concatenate(
@@ -277,7 +305,11 @@ class _InScope:
     def _bounded(
         self, term: Expr, cases: Sequence[Expr], equal_only: bool = False, given: Expr = TRUE
     ) -> Iterator[Expr]:
-        """The bounds of ``term`` in each case, if they are tighter than without the case, and without ``given``."""
+        """The bounds of ``term`` in each case, where the further condition ``given`` holds too.
+
+        A bound is yielded only if it is tighter than without the case, and than without ``given``. With ``equal_only``,
+        it must be an equation. A case that no row has gives the candidate that it never occurs.
+        """
         values = self._values(term)
         is_given = self._values(given) != 0
         for case in cases:
@@ -302,8 +334,9 @@ class _InScope:
                     yield _where(premise, op_of("<=", BOOL, term, Const(most)))
 
     def _against(self, term: Expr, parameter: Expr, cases: Sequence[Expr]) -> Iterator[Expr]:
-        """Where a fixed spec has a number in a lemma, an open one has a parameter. ``term`` may always equal it, or in
-        some of the ``cases`` reach it and never exceed it."""
+        """Candidates that compare ``term`` with an open ``parameter``, where a spec with fixed values would have a
+        number. The two may be equal always, or in some of the ``cases``. Or ``term`` reaches the parameter and never
+        exceeds it."""
         excess = self._values(term) - self._values(parameter)
         if not excess.any():
             yield same(term, parameter)
@@ -333,6 +366,8 @@ class _InScope:
                 in_every_case = found
 
     def _among(self, member: Expr, cases: Sequence[Expr]) -> Iterator[Expr]:
+        """For each case in which the enum cell ``member`` takes only some of its sampled values, the candidate that it
+        has one of those."""
         values = self._values(member)
         every = set(np.unique(values).tolist())
         for case in cases:
@@ -341,6 +376,7 @@ class _InScope:
                 yield _where(case, _one_of(member, there))
 
     def _one_way(self, flag: Expr, cases: Sequence[Expr]) -> Iterator[Expr]:
+        """For each case in which ``flag`` is always true or always false, the candidate that says so."""
         values = self._values(flag)
         for case in cases:
             there = values[self._values(case) != 0]
@@ -364,6 +400,7 @@ def _where(case: Expr, then: Expr) -> Expr:
 
 
 def _cases(members: Iterable[Expr]) -> Iterator[Expr]:
+    """For each enum cell, that it has each value, and that it does not. With two values, the latter adds nothing."""
     for member in members:
         assert isinstance(member.type, EnumType)
         for value in member.type.members:
@@ -392,6 +429,7 @@ def _alone(vocabulary: Vocabulary, samples: Samples) -> Iterator[tuple[Expr, Sco
     of_one = [*vocabulary.flags.items()]
     cases = [(scope, {key_of(c): c for c in _cases(found.values())}) for scope, found in vocabulary.members.items()]
     for scope, found in [*of_one, *cases]:
+        # The second element takes the second symbol of its sort, so the scope must not use that one already.
         if not scope or len({type(s) for s in scope}) < len(scope):
             continue
         others = tuple(vocabulary.symbol(type(s), 1) for s in scope)
