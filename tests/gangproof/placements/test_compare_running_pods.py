@@ -359,4 +359,5 @@ def test_a_review_has_the_same_answer(tmp_path):
     found = stranded(cluster)
     assert gp.to_json(result)["stranded"] == found
     assert printed(compared(cluster)).partition("\n\n")[0] in review_text(result.review)
-    assert found["replay"]["setting"]["policy"] in (tmp_path / "page.html").read_text()
+    assert found["replay"]["setting"]["policy"] == "kubernetes:config=+pack"
+    assert "MostAllocated" in (tmp_path / "page.html").read_text()  # a page names the setting, and not our option
