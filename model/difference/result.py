@@ -26,7 +26,7 @@ from __future__ import annotations
 import enum
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple
 
 from gangproof.runtime.errors import UnknownKeyError
@@ -151,6 +151,8 @@ class PropertyChange:
     """If it is still violated in one scope, its change in another where it is undecided or ``is_lost``."""
     failures: Failures | None = field(default=None, kw_only=True)
     """If both specs violate it, how their failing runs differ. A refinement check does not compare them."""
+    is_finding: bool = field(default=False, kw_only=True, repr=False, compare=False)
+    """Whether it answers "which property is violated?". It is then true, so ``if result.leading_violation`` works."""
 
     @property
     def trend(self) -> Trend | None:
@@ -181,7 +183,7 @@ class PropertyChange:
         return Change.BROKE if self.new.outcome is Outcome.VIOLATED else Change.VACUOUS
 
     def __bool__(self) -> bool:
-        return self.outcome is Outcome.HOLDS
+        return self.is_finding or self.outcome is Outcome.HOLDS
 
     @property
     def outcome(self) -> Outcome:
@@ -471,6 +473,12 @@ class Difference:
         in_doubt = [change for change in self.properties if change.failures and change.failures.added]
         candidates = broken or self.violations or in_doubt or unmarked
         return min((change.name for change in candidates), key=self.is_secondary, default=None)
+
+    @property
+    def leading_violation(self) -> PropertyChange | None:
+        """The violated property to show first, or None."""
+        name = self.leading_name
+        return None if name is None else replace(self[name], is_finding=True)
 
     @property
     def counterexamples(self) -> list[PropertyChange]:

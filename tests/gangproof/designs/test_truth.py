@@ -36,6 +36,8 @@ def test_a_property_of_a_diff_is_true_only_if_it_holds_in_the_new_spec(old, new)
     found = gangproof.diff(pool(jobs=3, slack=old), pool(jobs=3, slack=new))
     assert bool(found) == (new <= old)
     assert bool(found["limit_is_kept"]) == bool(found["limit_is_kept"].outcome) == (new == 0)
+    assert bool(found.leading_violation) == (new == 1)
+    assert found.leading_violation in (None, found["limit_is_kept"])
 
 
 @pytest.mark.parametrize("outcome", Outcome)
