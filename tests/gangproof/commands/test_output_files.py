@@ -78,7 +78,7 @@ ONLY_READ = {
     "schedule": ("--nodes",),
     "simulate": ("--trace", "--nodes", "--settings", "--throughputs"),
     "snapshot": ("--kubeconfig", "--ray-config", "--ray-python"),
-    "what-if": ("--submit", "--patch", "--durations"),
+    "what-if": ("--submit", "--patch", "--durations", "--nodes"),
 }
 KUBECTL = """#!/bin/sh
 [ "$1" = get ] && exec echo '{"kind": "List", "items": []}'

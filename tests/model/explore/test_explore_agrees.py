@@ -105,7 +105,7 @@ def arithmetic() -> Machine:
 
     @m.sometimes
     def never() -> Expr:
-        return (x == 9) & (y == 5) & (x == 8)
+        return (x == 9) & (y == 5) & (x == 8)  # intended
 
     @m.step
     def small_steps() -> Expr:
