@@ -34,7 +34,8 @@ def input_doubts(
     ``could_start`` are pending gangs for which the answer finds room in another way, as after a move.
     With ``is_alone``, the question leaves out all other work that waits.
 
-    If no gang is in doubt but some work could not be read, the keys are the subjects of the caveats about that work.
+    Work that could not be read at all, such as a job of an unknown kind, has no gang. It must not pass in silence, so
+    if no gang is in doubt, the keys are the *subjects* of the caveats about it: the names of what was left out.
     """
     caveats = [caveat for caveat in cluster.caveats if caveat.is_about_input]
     if is_alone:

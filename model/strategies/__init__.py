@@ -4,7 +4,8 @@
     def test_my_engine(machine: Machine) -> None: ...
 
 `live_machines` adds liveness properties, and `machines_with_recurrence` adds properties of kind ``finitely_often``.
-`wide_machines` has more of the constructs that an export or a proof may get wrong.
+`wide_machines` adds negative values, shared subterms and steps of several passes. Use it to test code that translates a
+machine, such as the export to TLA+ or the encoding for z3.
 """
 
 from model.strategies.liveness import live_machines, machines_with_recurrence

@@ -1,6 +1,6 @@
 """Reads a cluster as it is now from a table of nodes and a table of jobs, or from Slurm's commands.
 
-Its main modules:
+Commands such as `compare` and `review` then answer which of the waiting jobs can start there. The main modules:
 
     nodes, slurm_nodes    what each node has, and what the table says is in use; both give a ``node_table``
     jobs, slurm_jobs      the waiting jobs, and the running ones with their nodes

@@ -1,5 +1,7 @@
 """Reads kubectl output, manifests, scheduler configuration, openb tables and native JSON into a ``Cluster``.
 
+Every command about a cluster starts here, and then answers its question, such as which gangs start, from that value.
+
 openb is Alibaba's public trace of a GPU cluster, and native JSON is this project's own format, which ``to_native``
 writes. ``load(["cluster.json", "new-job.yaml"])`` is the entry point. It takes these steps, in the modules named:
 

@@ -1,7 +1,7 @@
 """Reads the PodGroups of Kubernetes (scheduling.k8s.io) and of the coscheduling plugin (scheduling.x-k8s.io).
 
-A PodGroup needs ``minCount`` or ``minMember`` pods, or one with the policy ``basic``. Pods name their group in
-``spec.schedulingGroup``, in v1alpha1's ``spec.workloadRef``, or in a label.
+A PodGroup needs ``minCount`` or ``minMember`` pods to start. If its policy is ``basic``, a single pod is enough. Pods
+name their group in ``spec.schedulingGroup``, in v1alpha1's ``spec.workloadRef``, or in a label.
 
 A CompositePodGroup is a gang of groups, so groups form trees, and each tree is one gang of the model. Suppose ``serve``
 needs 2 of its children ``prefill`` and ``decode``. If ``decode`` has fewer pods than its minimum, ``serve`` is on hold,
