@@ -39,8 +39,25 @@ class _Watcher:
         os.set_blocking(self.descriptor, False)
         self.replaced = -1
         self.queries: set[_Query] = set()
+        self._z3_setting = ""
+        """z3's ``ctrl_c`` from before the running queries."""
         self.lock, self.has_work = threading.Lock(), threading.Event()
         threading.Thread(target=self._watch, name="ctrl-c", daemon=True).start()
+
+    def add(self, query: _Query) -> None:
+        """Watch ``query``. z3's own handler is one setting for all threads, so the first query turns it off."""
+        with self.lock:
+            if not self.queries:
+                self._z3_setting = z3.get_param("ctrl_c")
+            self.queries.add(query)
+            z3.Z3_global_param_set("ctrl_c", "false")
+
+    def remove(self, query: _Query) -> None:
+        """Stop watching ``query``. The last one to end restores z3's setting."""
+        with self.lock:
+            if self.queries == {query}:
+                z3.Z3_global_param_set("ctrl_c", self._z3_setting)
+            self.queries.discard(query)
 
     def _watch(self) -> None:
         while self.has_work.wait():
@@ -84,22 +101,19 @@ def ended_by_ctrl_c(
 
     Another thread polls ``stop``. Ctrl-C also reaches Python's handler.
     """
-    watcher, setting = _watcher(os.getpid()), z3.get_param("ctrl_c")
+    watcher = _watcher(os.getpid())
     query = _Query(context, stop, threading.current_thread() is threading.main_thread())
-    z3.Z3_global_param_set("ctrl_c", "false")
     if query.is_in_main_thread:
         watcher.replaced = signal.set_wakeup_fd(watcher.descriptor)
     try:
-        watcher.queries.add(query)
+        watcher.add(query)
         watcher.has_work.set()
         yield
     finally:
-        with watcher.lock:
-            watcher.queries.discard(query)
+        watcher.remove(query)
         if query.is_in_main_thread:
             signal.set_wakeup_fd(watcher.replaced)
         watcher.has_work.set()  # a signal that is left unread would end the next query
-        z3.Z3_global_param_set("ctrl_c", setting)
         if query.is_interrupted:
             z3.SimpleSolver(context).check()  # clears the request, which would make later calls fail
             on_interrupt()

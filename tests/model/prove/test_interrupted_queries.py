@@ -6,10 +6,12 @@ import os
 import signal
 import socket
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import z3
 
+from model.parameters.smt.ctrl_c import ended_by_ctrl_c
 from model.parameters.smt.solving import INTERRUPTED, Deadline, OutOfTime, ask, limited_work
 
 
@@ -89,3 +91,18 @@ def test_work_that_z3_does_not_count_ends_only_that_query(monkeypatch):
     with pytest.raises(OutOfTime, match="gave up"), limited_work(solver.ctx, 4 * 10**9):
         ask(solver, deadline)
     assert ask(z3.SimpleSolver(solver.ctx), deadline) is not None
+
+
+def test_overlapping_queries_give_z3_its_setting_back():
+    before = z3.get_param("ctrl_c")
+    first, second = (ended_by_ctrl_c(z3.Context(), lambda: None) for _ in range(2))
+
+    def overlap():
+        with contextlib.ExitStack() as longer:
+            with first:
+                longer.enter_context(second)
+            return z3.get_param("ctrl_c")
+
+    with ThreadPoolExecutor(1) as pool:
+        assert pool.submit(overlap).result() == "false"
+    assert z3.get_param("ctrl_c") == before
