@@ -61,9 +61,10 @@ class AllocationCurves(Answer):
             for seed, curve in zip(self.seeds, curves, strict=True)
             for requested, allocated in enumerate(curve)
         ]
-        for name in ("optimal", "bound") if self.optima else ():
-            by_seed = zip(self.seeds, self.allocated(name), strict=True)
-            points += [(name, seed, self.demand, allocated) for seed, allocated in by_seed]
+        if self.optima:
+            for name in ("optimal", "bound"):
+                by_seed = zip(self.seeds, self.allocated(name), strict=True)
+                points += [(name, seed, self.demand, allocated) for seed, allocated in by_seed]
         return [
             {
                 "policy": policy,

@@ -50,11 +50,12 @@ def read_neighbours(
     required_spread: list[SpreadConstraint] = []
     preferred_spread: list[SpreadConstraint] = []
     spread = members.get("topologySpreadConstraints")
-    for constraint in spread.elements() if spread else ():
-        if constraint.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway":
-            preferred_spread.append(_spread(constraint, own))
-        else:
-            required_spread.append(_spread(constraint, own))
+    if spread:
+        for constraint in spread.elements():
+            if constraint.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway":
+                preferred_spread.append(_spread(constraint, own))
+            else:
+                required_spread.append(_spread(constraint, own))
     return InterPodConstraints(
         labels=tuple(sorted(own.items())),
         affinity=tuple(near),

@@ -319,7 +319,8 @@ class KaiGangs:
     def _keys(self, level: Field, named: Field | None) -> tuple[str, ...]:
         topology = next((each for each in self.builder.topologies if named and each.name == named.value), None)
         defined = self.builder.index.find(*TOPOLOGY_KIND, topology.name) if topology else None
-        for stated in defined.spec.list_of("levels") if defined else ():
-            if text_at(stated, "alias") == level.value:
-                level = replace(level, value=text_at(stated, "nodeLabel"))
+        if defined:
+            for stated in defined.spec.list_of("levels"):
+                if text_at(stated, "alias") == level.value:
+                    level = replace(level, value=text_at(stated, "nodeLabel"))
         return levels_down_to(level, topology, "its Topology is not in the input", self.builder.notices)
