@@ -37,6 +37,8 @@ class Contents:
         """Bare queues.yaml documents."""
         self.config_maps: list[Field] = []
         """ConfigMaps that carry a queues.yaml. All ConfigMaps are also in ``index``."""
+        self.ambiguous_config_maps: set[str] = set()
+        """The names of the ConfigMaps that have several versions, or that kustomize may replace."""
         self.scheduler_configs: list[Field] = []
         """Bare configurations of kube-scheduler, Volcano and Kueue."""
         self.unknown_configurations: dict[str, str] = {}
@@ -96,6 +98,7 @@ class Contents:
         """Keep what an earlier version of the input has shown."""
         self.refused_pod_sets |= earlier.refused_pod_sets
         self.groups_with_pods |= earlier.groups_with_pods
+        self.ambiguous_config_maps |= earlier.ambiguous_config_maps
         self.uncounted_usage = earlier.uncounted_usage
         self._earlier_times = earlier.times
 

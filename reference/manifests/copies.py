@@ -11,9 +11,9 @@ Users pass overlapping dumps, or an edited object beside a snapshot in order to 
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from reference.cluster import Caveat, Effect
+from reference.manifests.contents import Contents
 from reference.manifests.core.admission import note_node
 from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import Object, is_stored
@@ -23,87 +23,84 @@ from reference.manifests.yunikorn.queue_source import carried_config
 from reference.parsing.document import Field
 from reference.parsing.pruning import REMOVED
 
-if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
 
-
-def store(collection: Collection, obj: Object, field: Field, is_named: bool) -> None:
+def store(contents: Contents, obj: Object, field: Field, is_named: bool) -> None:
     """Index an object, or reconcile it with an earlier one of its name. ``field`` is the object as written."""
     kind = obj.kind
-    first = collection.index.add(obj)
+    first = contents.index.add(obj)
     if first is not obj:
         if kind not in ("Node", "Pod") and is_stored(first.field) != is_stored(field):
             manifest, live = (first, obj) if is_stored(field) else (obj, first)
-            _apply(collection, manifest, live)
+            _apply(contents, manifest, live)
             return
         uid = text_at(obj.metadata, "uid")
         if uid and uid == text_at(first.metadata, "uid"):
-            _merge_copies(collection, first, obj)
+            _merge_copies(contents, first, obj)
             return
     # Named files may overlap. Two directories with the same nodes are two clusters.
     file = first.field.document.file
-    if is_named and file in collection.named_files and file != field.document.file and first.field.value == field.value:
+    if is_named and file in contents.named_files and file != field.document.file and first.field.value == field.value:
         return
     if kind == "Node":
-        node = read_node(field, collection.notices)
-        collection.add_node(node, field)
-        note_node(node, collection.index)
+        node = read_node(field, contents.notices)
+        contents.add_node(node, field)
+        note_node(node, contents.index)
     elif kind == "ConfigMap":
-        collection.config_maps += filter(carried_config, [field])
+        contents.config_maps += filter(carried_config, [field])
         if first is not obj:
-            _repeated(collection, obj, first, is_named=False)
+            _repeated(contents, obj, first, is_named=False)
     elif first is not obj:
-        _repeated(collection, obj, first, is_named)
+        _repeated(contents, obj, first, is_named)
 
 
-def _apply(collection: Collection, manifest: Object, live: Object) -> None:
+def _apply(contents: Contents, manifest: Object, live: Object) -> None:
     """Resolve a manifest of an object that exists. A workload's pods are in the input, so it is not replaced."""
     name = f"{live.kind} {live.display_name}"
     if _has_pods(live):
-        collection.index.replace(live)
+        contents.index.replace(live)
         text = f"{name} already exists in the cluster: its manifest is ignored; rename it to add a second one"
-        collection.notices.caveat(manifest.field, Caveat("duplicate object", text, effects=Effect.ASSUMES))
+        contents.notices.caveat(manifest.field, Caveat("duplicate object", text, effects=Effect.ASSUMES))
     elif _is_bound(live):
-        collection.index.replace(live)
-        collection.notices.add(manifest.field, f"{name} is already bound in the cluster: its manifest is ignored")
+        contents.index.replace(live)
+        contents.notices.add(manifest.field, f"{name} is already bound in the cluster: its manifest is ignored")
     else:
-        collection.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
-        _replace(collection, live, manifest)
+        contents.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
+        _replace(contents, live, manifest)
 
 
-def _merge_copies(collection: Collection, first: Object, second: Object) -> None:
+def _merge_copies(contents: Contents, first: Object, second: Object) -> None:
     """Choose between two copies of a live object: from overlapping dumps, or from a dump and an edited export."""
     older, newer = sorted((first, second), key=_resource_version)
     # An export is a document of its own, so it has no path. If both or neither are, the newer one counts as the export.
     listed, exported = (newer, older) if newer.field.path and not older.field.path else (older, newer)
     is_stale = not exported.field.path and _resource_version(exported) <= _resource_version(listed)
     if _has_pods(first) and is_stale and _conflicts(listed.spec.value, exported.spec.value):
-        _apply(collection, exported, listed)
+        _apply(contents, exported, listed)
     elif _has_pods(first):
-        _replace(collection, older, newer)
+        _replace(contents, older, newer)
     else:
         if _conflicts(_settings(listed), _settings(exported)) or listed.spec.value != exported.spec.value:
             text = f"this copy of {first.kind} {first.display_name} replaces the one at {listed.field.location}"
-            collection.notices.add(exported.field, text, "replaced copy")
-        _replace(collection, listed, exported)
+            contents.notices.add(exported.field, text, "replaced copy")
+        _replace(contents, listed, exported)
 
 
-def _replace(collection: Collection, old: Object, new: Object) -> None:
-    collection.index.replace(replace(new, number=min(old.number, new.number)))
+def _replace(contents: Contents, old: Object, new: Object) -> None:
+    contents.index.replace(replace(new, number=min(old.number, new.number)))
     if new.kind == "ConfigMap":
-        collection.config_maps = [
+        contents.config_maps = [
             config_map
-            for config_map in collection.config_maps
+            for config_map in contents.config_maps
             if config_map is not old.field and config_map is not new.field
         ]
-        collection.config_maps += filter(carried_config, [new.field])
-    elif new.kind == "Node" and "nodeID" not in collection.node_fields[new.name].mapping():
-        collection.nodes[new.name] = read_node(new.field, collection.notices)
-        collection.node_fields[new.name] = new.field
-        note_node(collection.nodes[new.name], collection.index)
+        contents.config_maps += filter(carried_config, [new.field])
+    elif new.kind == "Node" and "nodeID" not in contents.node_fields[new.name].mapping():
+        contents.nodes[new.name] = read_node(new.field, contents.notices)
+        contents.node_fields[new.name] = new.field
+        note_node(contents.nodes[new.name], contents.index)
 
 
-def _repeated(collection: Collection, obj: Object, first: Object, is_named: bool) -> None:
+def _repeated(contents: Contents, obj: Object, first: Object, is_named: bool) -> None:
     """A folder may hold several variants of one object, but a named file must not."""
     if is_named and obj.kind != "Namespace":
         raise obj.name_field().invalid(
@@ -111,10 +108,10 @@ def _repeated(collection: Collection, obj: Object, first: Object, is_named: bool
         )
     if obj.field.value != first.field.value:
         if obj.kind == "ConfigMap":
-            collection.helm.repository.ambiguous.add(obj.name)
+            contents.ambiguous_config_maps.add(obj.name)
         text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
-        collection.notices.finding(obj.field, text)
-        collection.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
+        contents.notices.finding(obj.field, text)
+        contents.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
 
 
 def _has_pods(obj: Object) -> bool:

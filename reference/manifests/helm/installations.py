@@ -156,7 +156,6 @@ class Installations:
         """Keep what the skipped files of an earlier version of the input have shown."""
         self.unrendered |= earlier.unrendered
         self.repository.charts |= earlier.repository.charts
-        self.repository.ambiguous |= earlier.repository.ambiguous
 
     def add_release(self, obj: Field, group: str, kind: str) -> bool:
         """Add an object of Flux or Argo CD. Return False if it installs no scheduler."""
