@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from model.difference.costs import most_calls
+from model.difference.costs import figures_of
 from model.difference.declarations import edits_between, redefined_properties
 from model.difference.evidence import NO_EFFECT, SLIP, Edited, Effect, Inclusion, MostCalls
 from model.difference.inclusion import MAX_PAIRS, Runs
@@ -119,6 +119,7 @@ def difference(
     warnings = [*warnings_of_both(old_verdict, new_verdict), *map(Note, _other_parameters(old, new))]
     only_old = _with_pictures(old, comparison.inclusion("old", "new")) if mapping is None else None
     only_new = _with_pictures(new, comparison.inclusion("new", "old"))
+    most_calls, totals = comparison.figures() if mapping is None else ({}, {})
     found = Difference(
         old=old_verdict,
         new=verdict,
@@ -128,10 +129,11 @@ def difference(
         effect=Effect(edits=tuple(edits), never_run=tuple(never_run(old, new, edits, new_verdict))),
         only_new=only_new,
         only_old=only_old,
-        most_calls=comparison.most_calls() if mapping is None else {},
+        most_calls=most_calls,
+        totals=totals,
     )
     # Even without edits: a change from `quota` to `2` gives the same machine at quota=2.
-    if mapping is None and _has_same_properties(found) and comparison.has_same_graph():
+    if mapping is None and _has_same_properties(found) and not found.costs and comparison.has_same_graph():
         return replace(found, effect=replace(found.effect, is_none=True), warnings=(*found.warnings, NO_EFFECT))
     return found
 
@@ -181,11 +183,11 @@ class _Comparison:
             return Inclusion(leader, Outcome.UNKNOWN, why=SLIP)
         return found or Inclusion(leader, Outcome.HOLDS)
 
-    def most_calls(self) -> dict[str, MostCalls]:
-        """Return the figures for each action, if they are known."""
+    def figures(self) -> tuple[dict[str, MostCalls], dict[str, MostCalls]]:
+        """Return the figures for each action and for each cost, if they are known."""
         with contextlib.suppress(OutOfBudget):
-            return {} if self._budget else most_calls(*self._runs.sides.values())
-        return {}
+            return ({}, {}) if self._budget else figures_of(*self._runs.sides.values())
+        return {}, {}
 
     def has_same_graph(self) -> bool:
         """Return whether both machines are known to have the same states, and the same steps that change a state."""

@@ -67,12 +67,14 @@ class Kind(enum.Enum):
     GAINS_RUN = "gains_run"
     LOSES_ACTION = "loses_action"
 
-    # For any set. The subject of CALLS is an action and its `MostCalls`, which differ. They are known if it is COSTED.
+    # For any set. The subject of CALLS is an action or a cost, and its `MostCalls`, which differ. That of TOTAL is a
+    # cost and its figures, even if they are equal. Both are known if the set is COSTED.
     OLD_RUN = "old_run"
     NEW_RUN = "new_run"
     EFFECT = "effect"
     COSTED = "costed"
     CALLS = "calls"
+    TOTAL = "total"
 
     HINT = "hint"
     """It is not counted. The answer needs a plain diff for each subject, such as an action that fires in few sets."""
@@ -86,7 +88,7 @@ class Fact(NamedTuple):
 
     @property
     def cost(self) -> tuple[str, MostCalls]:
-        """The subject of CALLS."""
+        """The subject of CALLS or TOTAL."""
         return cast("tuple[str, MostCalls]", self.subject)
 
 
@@ -109,6 +111,7 @@ def facts_of(found: Difference) -> Iterator[Fact]:
     if found.most_calls:
         yield Fact(Kind.COSTED)
     yield from (Fact(Kind.CALLS, cost) for cost in found.costs)
+    yield from (Fact(Kind.TOTAL, cost) for cost in found.totals.items())
 
 
 def facts_of_one_spec(only: Kind, found: Difference) -> Iterator[Fact]:

@@ -78,6 +78,8 @@ class Difference:
     """The same the other way round. None in a *refinement check*, which asks only for ``only_new``."""
     most_calls: Mapping[str, MostCalls] = field(default_factory=dict)
     """The most times that each action happens in one run. Empty in a refinement check, or if a limit was reached."""
+    totals: Mapping[str, MostCalls] = field(default_factory=dict)
+    """The same for the greatest total of each cost that both specs name."""
 
     # Which sets of values it covers.
     place: Place = field(default_factory=Place)
@@ -228,8 +230,10 @@ class Difference:
 
     @property
     def costs(self) -> list[tuple[str, MostCalls]]:
-        """The figures of ``most_calls`` that differ between the specs, the one that matters first."""
-        return changed_costs(self.most_calls, self.machines)
+        """The figures of ``totals`` and ``most_calls`` that differ between the specs, the one that matters first."""
+        named = [(name, figures) for name, figures in self.totals.items() if figures.increase]
+        calls = {name: figures for name, figures in self.most_calls.items() if name not in self.totals}
+        return [*named, *changed_costs(calls, self.machines)]
 
     @property
     def names(self) -> tuple[str, str]:

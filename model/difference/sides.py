@@ -13,9 +13,10 @@ from numpy.typing import NDArray
 from model.difference.graphs import Mask, leaving
 from model.difference.observing import Observer
 from model.explore import Exploration
-from model.explore.graph import Graph, Graphs
+from model.explore.costs.totals import with_idle_steps
+from model.explore.graph import Graph
 from model.explore.layout import Field
-from model.explore.search.budget import Budget, OutOfBudget, OutOfMemory
+from model.explore.search.budget import Budget, OutOfBudget
 from model.explore.traces.steps import Numbers, Steps
 from model.export.columns import Column
 from model.results.node import Node
@@ -98,13 +99,7 @@ def sides_of(old: Exploration, new: Exploration, observed: Observer, check: Chec
 
 def _graph(explored: Exploration, budget: Budget) -> Graph:
     """The check of liveness has built a graph already. It serves unless some steps change nothing or are faults."""
-    graph = explored.liveness.graphs.whole if explored.program.live else None
-    if graph is None or graph.degrees.sum() < explored.search.transitions:
-        no_fairness = np.zeros(len(Semantics(explored.program.machine).instances) + 1, np.uint64)
-        graph = Graphs(explored.search, no_fairness, budget, with_idle_steps=True).whole
-    if graph is None:
-        raise OutOfMemory
-    return graph
+    return with_idle_steps(explored.search, explored.liveness.graphs.whole if explored.program.live else None, budget)
 
 
 def labels_of(semantics: Semantics, compared: Mapping[str, Sequence[int]], known: dict[object, int]) -> Numbers:

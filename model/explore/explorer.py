@@ -36,7 +36,7 @@ from model.explore.judging import Judge
 from model.explore.liveness.liveness import Liveness
 from model.explore.packing import PackedProgram, pack
 from model.explore.possible import able_to_reach
-from model.explore.search.budget import Budget
+from model.explore.search.budget import Budget, OutOfBudget
 from model.explore.search.checkpoint.matching import machine_to_resume
 from model.explore.search.checkpoint.reading import read
 from model.explore.search.limits import Limits, Progress, workers
@@ -71,10 +71,12 @@ def explore(
     resume: Path | None = None,
     spill: Path | None = None,
     time_spent: float = 0.0,
+    costs: bool = False,
 ) -> Verdict:
     """Explore ``machine`` exhaustively. Raises SpecError if it cannot be compiled.
 
-    ``coverage`` adds a coverage report as the verdict's ``unseen``. See `Exploration` for the other arguments.
+    ``coverage`` adds a coverage report as the verdict's ``unseen``, and ``costs`` adds the totals of the spec's costs.
+    See `Exploration` for the other arguments.
     """
     exploration = Exploration(
         machine,
@@ -90,8 +92,10 @@ def explore(
         resume=resume,
         spill=spill,
         time_spent=time_spent,
+        costs=costs,
     )
-    return exploration.with_coverage() if coverage else exploration.audited
+    verdict = exploration.with_coverage() if coverage else exploration.audited
+    return exploration.with_costs(verdict) if costs and machine.costs else verdict
 
 
 def unexplored(machine: Machine, why: str) -> Verdict:
@@ -129,6 +133,7 @@ class Exploration:
     - ``resume``: a checkpoint to continue from, with any number of threads. The results equal those of an uninterrupted
       run. Raises CheckpointError if it is unusable.
     - ``spill``: a directory for states that do not fit in memory. Raises SpillError if it is unusable.
+    - ``costs``: keep the steps for `with_costs`.
     - ``any_traces``: accept any shortest trace instead of one that changes few cells.
     - ``lowering``, ``compiling``: replace `lower` and `Native`, to share work between similar machines.
     - ``recovering``: replaces `Recovery`, for a program that the interpreter cannot replay.
@@ -150,6 +155,7 @@ class Exploration:
         resume: Path | None = None,
         spill: Path | None = None,
         any_traces: bool = False,
+        costs: bool = False,
         lowering: Callable[[Machine], Program] = lower,
         time_spent: float = 0.0,
         memory_held: int = 0,
@@ -178,7 +184,9 @@ class Exploration:
         )
         disk = None if spill is None else Spill(spill, native.shards)
         must_end = must_reach_its_end(machine)
-        edges = bool(self.program.possible or self.program.live) or must_end  # only these need the graph of steps
+        self._counts_costs = costs and bool(machine.costs) and not symmetry
+        # Only these need the graph of steps.
+        edges = bool(self.program.possible or self.program.live) or must_end or self._counts_costs
         self.search = Search(
             self.program,
             native,
@@ -199,7 +207,7 @@ class Exploration:
         self._recovery = recovering(self.search, 0 if any_traces else MAX_STATES, self.budget)
         self._judge = Judge(self.search, self._recovery, self.budget)
         verdicts = self._judge.verdicts()
-        if not (must_end and self.search.complete):  # otherwise the audit will need them
+        if not ((must_end or self._counts_costs) and self.search.complete):  # otherwise they are needed later
             self.search.take_edges()  # frees them, if no property needed them
         undecided = any(verdict.outcome is Outcome.UNKNOWN for verdict in verdicts)
         if saving is not None and self.search.complete and self.search.clock.is_interrupted and undecided:
@@ -261,7 +269,7 @@ class Exploration:
 
     def _able_to_end(self) -> Flags:
         """Flag the states from which a run reaches a terminal condition. Raises OutOfBudget."""
-        if self.program.possible or self.program.live:  # their graph of steps is at hand
+        if self.program.possible or self.program.live or self._counts_costs:  # their graph of steps is at hand
             return able_to_reach(self.search, self.liveness.graphs, self.program.terminal, self.budget)
         return able_to_end(self.search, self.program.terminal, self.budget)
 
@@ -291,6 +299,25 @@ class Exploration:
             warnings=(*verdict.warnings, *found.warnings),
             audit=replace(verdict.audit, unseen=found),
         )
+
+    def with_costs(self, verdict: Verdict) -> Verdict:
+        """Add the totals of the costs, or a note on why they are unknown. Raises SpecError for a negative amount."""
+        from model.explore.costs.totals import totals_of
+        from model.lowering.amounts import forgetful_action
+
+        if not (self.search.complete and self._counts_costs):
+            return verdict
+        machine = self.program.machine
+        notes = [
+            Note(f"{cost.name} is not counted, because {action} was declared anew and no longer adds to it, not even 0")
+            for cost in machine.costs
+            if (action := forgetful_action(machine, cost))
+        ]
+        try:
+            totals = totals_of(self.search, self.liveness.graphs.whole, self._recovery, self.budget.part())
+        except OutOfBudget as out:
+            totals, notes = {}, [Note(f"{out} before the costs were counted")]
+        return replace(verdict, costs=totals, warnings=(*verdict.warnings, *notes))
 
     def _verdict(
         self,

@@ -53,6 +53,43 @@ class Components:
         """The arguments for a kernel."""
         return self.marks.ctypes.data, self.order.ctypes.data, len(self.order)
 
+    def numbers(self, states: NDArray[Any]) -> NDArray[np.uint32]:
+        """The component of each of the ``states``, counted from 0."""
+        return analyses.EXCLUDED - 1 - self.marks[states]
+
+
+@dataclass(frozen=True, slots=True)
+class Prices:
+    """What a step adds to some costs. ``constants`` and ``fields`` have a row for each instance, and a column per cost.
+
+    The amount is the constant, plus a part that depends on the state before the step. ``bits`` has those parts, as a
+    row of words for each state. A field is three numbers that find one of them: a word, a shift and a mask.
+    """
+
+    constants: Numbers
+    fields: Numbers
+    bits: Numbers
+
+    @classmethod
+    def fixed(cls, constants: Numbers) -> Prices:
+        """Amounts that depend only on the instance, such as 1 for each call of an action."""
+        return cls(
+            np.ascontiguousarray(constants), np.zeros((*constants.shape, 3), np.int64), np.zeros((0, 0), np.int64)
+        )
+
+    def columns(self, chosen: slice) -> Prices:
+        """Those of some of the costs."""
+        constants, fields = (np.ascontiguousarray(table[:, chosen]) for table in (self.constants, self.fields))
+        return Prices(constants, fields, self.bits)
+
+    def of(self, column: int, sources: Numbers, instances: NDArray[Any]) -> Numbers:
+        """What each of some steps adds to one cost."""
+        amounts: Numbers = self.constants[:, column][instances]
+        if self.bits.size:
+            words, shifts, masks = (part[instances] for part in self.fields[:, column].T)
+            amounts += self.bits[sources, words] >> shifts & masks
+        return amounts
+
 
 @dataclass(frozen=True)
 class Graph:
@@ -114,27 +151,29 @@ class Graph:
         """Also flag the states of ``components`` that can reach a flagged state."""
         analysis_kernel(analyses.spread_back)(*self.arguments, *components.arguments, flags.ctypes.data)
 
-    def most_steps(self, components: Components, starts: Numbers, kinds: Numbers, wanted: range) -> list[int | None]:
-        """For each ``wanted`` kind of instance, its most edges on a path from ``starts``, or None if a cycle has one.
+    def most_costs(self, components: Components, prices: Prices) -> tuple[Numbers, NDArray[np.bool_]]:
+        """Return the greatest totals on a path from each component, and the costs that a cycle adds to.
 
-        ``kinds`` has the kind of each instance. The ``components`` cover all states.
+        The totals of such a cost mean nothing. The ``components`` cover all states, and `Components.numbers` gives the
+        row of a state.
         """
-        width = len(wanted)
-        columns = np.where(np.isin(kinds, wanted), kinds - wanted.start, width).astype(np.int32)
-        most = np.zeros((analyses.EXCLUDED - int(components.marks.min()), width), np.int32)
-        in_cycle = np.zeros(width + 1, np.uint8)
-        analysis_kernel(analyses.most_steps)(
+        width = prices.constants.shape[1]
+        most = np.zeros((analyses.EXCLUDED - int(components.marks.min()), width), np.int64)
+        in_cycle = np.zeros(width, np.uint8)
+        analysis_kernel(analyses.most_costs)(
             *self.arguments,
             self.instances.ctypes.data,
             self.instances.itemsize,
             *components.arguments,
-            columns.ctypes.data,
             width,
+            prices.constants.ctypes.data,
+            prices.fields.ctypes.data,
+            prices.bits.ctypes.data,
+            prices.bits.shape[1],
             most.ctypes.data,
             in_cycle.ctypes.data,
         )
-        figures = most[analyses.EXCLUDED - 1 - components.marks[starts]].max(axis=0)
-        return [None if in_cycle[column] else int(figures[column]) for column in range(width)]
+        return most, in_cycle.view(np.bool_)
 
     @property
     def degrees(self) -> Numbers:

@@ -21,6 +21,7 @@ from types import FunctionType
 from typing import TYPE_CHECKING
 
 from gangproof.runtime.signatures import signature_of
+from model.language.machine.costs import priced
 from model.language.printing.statements import printed_write, wording_of_listing
 from model.language.printing.wording import Wording
 from model.language.python.errors import SpecError, definition, where
@@ -121,7 +122,7 @@ def extended(action: str, body: FunctionType, machine: Machine | None = None) ->
             raise SpecError(problem, more.stages[1].at)
         guards, updates = (*old.guards, *more.guards), _merged(old, more.updates)
         choices, blocks = (*old.choices, *more.choices), (*old.blocks, *more.blocks)
-        return replace(old, choices=choices, guards=guards, updates=updates, blocks=blocks)
+        return priced(machine, replace(old, choices=choices, guards=guards, updates=updates, blocks=blocks))
 
     return Edit(action, f"{action} extended by {body.__name__}", change)
 

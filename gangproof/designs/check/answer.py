@@ -29,6 +29,7 @@ from gangproof.designs.blocks import (
     run_blocks,
     warning_lines,
 )
+from gangproof.designs.check.costs import cost_blocks
 from gangproof.designs.check.coverage import vacuity_blocks
 from gangproof.designs.check.headline import headline
 from gangproof.designs.check.properties import others_in_brief, property_tables
@@ -46,6 +47,7 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
     and the values that are never taken. ``is_repeated_last`` says that the caller ends the answer with the command that
     repeats the run.
     """
+    shown_cost, shown = (shown, None) if shown in verdict.costs else (None, shown)
     told = _told_property(verdict, shown)
     yield from _opening(verdict, told, shown, verbose=verbose)
 
@@ -63,6 +65,7 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
     else:
         yield from property_tables(verdict, told, verbose=verbose)
 
+    yield from cost_blocks(verdict.costs, shown_cost)
     yield from _closing(verdict, verbose=verbose)
 
 

@@ -35,6 +35,8 @@ class Scopes(ParameterSearch):
     It is then an error if the spec declares none, and a scope that cannot be built is not simply left out.
     """
 
+    _COUNTS_COSTS = True
+
     def __init__(self, instance: Instance, *, are_required: bool = True) -> None:
         self._first = nearest_included(instance)  # the assumption may exclude the defaults
         self.machine = self._first.machine
@@ -62,7 +64,7 @@ class Scopes(ParameterSearch):
     def run(self, exploration: Exploration) -> Verdict:
         parts = explore_scopes(
             self.by_scope,
-            exploration.explore,
+            functools.partial(exploration.explore, costs=self._COUNTS_COSTS),
             time_limit=exploration.time_limit,
             stop_at_first=exploration.stop_at_first,
             stop=exploration.stop,
@@ -75,6 +77,9 @@ class Scopes(ParameterSearch):
 
 class Draws(Scopes):
     """Explores the scopes, and then looks for a fault in up to ``count`` drawn sets."""
+
+    _COUNTS_COSTS = False
+    """The totals of the declared sets would be read as those of all."""
 
     def __init__(self, instance: Instance, count: int, *, are_required: bool) -> None:
         super().__init__(instance, are_required=are_required)

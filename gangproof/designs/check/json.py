@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NotRequired
 
 from gangproof.designs.reproduction.result import ManifestsJson
+from model.results.costs import TotalJson
 from model.results.json_types.checks import VerdictJson
 from model.results.json_types.common import PropertyJson
 from model.results.json_types.sets import DrawsJson, RangesJson
@@ -29,7 +30,7 @@ class CheckAnswer(VerdictJson):
     With --scopes, the answer is merged from scopes, the counts are sums, and trace_scope names the scope of trace.
     With --draws, the smallest set with a fault is the scope "drawn", and command is the plain check of trace_scope.
     about says in words what the spec models. caution says so if little was checked.
-    assumption is the text of --assume.
+    assumption is the text of --assume. costs has those that were counted, which needs a complete search.
     """
 
     checkpoint: str | None
@@ -43,10 +44,12 @@ class CheckAnswer(VerdictJson):
     draws: NotRequired[DrawsJson | None]
     ranges: NotRequired[RangesJson | None]
     command: NotRequired[str | None]
+    costs: NotRequired[dict[str, TotalJson]]
 
 
 def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
     """Write the answer of ``check``."""
+    shown = None if shown in result.costs else shown  # a cost has its run under its own key
     traced = result.scope_of(result[shown] if shown else result.first_violation)
     return {
         **result.to_json(shown),
@@ -63,4 +66,5 @@ def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
         "draws": None if result.draws is None else result.draws.to_json(),
         "ranges": None if result.ranges is None else result.ranges.to_json(),
         "command": None if traced is None else traced.command,
+        "costs": {name: total.to_json() for name, total in result.costs.items()},
     }

@@ -55,7 +55,7 @@ class OneSet(ParameterSearch):
     def run(self, exploration: Exploration) -> Verdict:
         options = self._options
         verdict = exploration.explore(
-            self.machine, time_limit=exploration.time_limit, saving=options.saving, resume=options.resume
+            self.machine, time_limit=exploration.time_limit, saving=options.saving, resume=options.resume, costs=True
         )
         declared_scopes = tuple(scope.name for scope in self.machine.scopes)
         verdict = replace(verdict, background=replace(verdict.background, unchecked_scopes=declared_scopes))

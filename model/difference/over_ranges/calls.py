@@ -1,57 +1,115 @@
-"""The most times that an action can happen in one run, for many sets at once.
+"""The greatest total of a cost in one run, for many sets at once. A count of calls is the cost of 1 for each call.
 
-The states that a run can reach after ``k + 1`` calls follow from those after ``k`` calls, and are among them. A set
-drops out at its figure. If the states stay the same, a loop has the action, and there is no limit.
+Call the states that a run can reach with a total of at least ``k`` *level* ``k``. A step that adds ``a`` leads from
+level ``k - a`` into level ``k``, and each level is a part of the one before. A set drops out at its total. If the
+levels stay the same for longer than the greatest amount, a loop adds to the cost, and there is no limit.
 """
 
 from __future__ import annotations
 
 import heapq
 import itertools
-from collections import defaultdict
-from collections.abc import Iterator
-from typing import Final
+from collections import defaultdict, deque
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
 
 from model.difference.over_ranges.runs import Observed
+from model.lowering.amounts import amounts_of
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.graph import States
+from model.parameters.ranges.program import OpenProgram
+from model.results.costs import size_of
+from model.results.node import Node
+
+type Totals = dict[int | None, Sets]
+"""The sets with each greatest total. None is for no limit."""
+
+
+class _Step(NamedTuple):
+    """At ``sets``, the step from ``source`` to ``target`` adds ``amount``."""
+
+    source: int
+    target: int
+    sets: Sets
+    amount: int = 1
 
 
 class CallCounter:
     """Counts in the runs of ``side`` at the sets ``among``. It numbers the states as they were found."""
 
     def __init__(self, side: Observed, among: Sets) -> None:
+        self._side: Final = side
         self._graph: Final = side.graph
         self._among: Final = among
         reached = side.graph.within(side.graph.reached, lambda _: among)
+        self._states: Final = list(reached)
         numbers = {state: number for number, state in enumerate(reached)}
         self._reached: Final = dict(enumerate(reached.values()))
         self._successors: Final[list[States]] = [{} for _ in reached]
-        self._calls: Final[defaultdict[object, list[tuple[int, int, Sets]]]] = defaultdict(list)
-        """The source, the target and the sets of each step of an action."""
+        self._steps: Final[defaultdict[int, list[_Step]]] = defaultdict(list)
+        """The steps of each instance."""
         for source, (state, sets) in enumerate(reached.items()):
             side.graph.diagrams.count_step()
             for step in side.graph.steps(state):
                 if (taking := sets & step.sets) != side.graph.none:
-                    self._calls[side.calls[step.instance][0]].append((source, numbers[step.other], taking))
+                    self._steps[step.instance].append(_Step(source, numbers[step.other], taking))
                     self._add(self._successors[source], numbers[step.other], taking)
 
-    def most_calls(self, action: str) -> Iterator[tuple[int | None, Sets]]:
-        """Divide the sets by the most calls of ``action``. None is for no limit."""
-        states, left = self._reached, self._among
-        for calls in itertools.count():
-            later = self._after_a_call(action, states)
-            if later == states:
-                break
-            going_on = self._graph.union(later)
-            yield calls, left & ~going_on
-            states, left = later, going_on
-        yield None, left
+    def most_calls(self, action: str) -> Totals:
+        """Divide the sets by the most calls of ``action``."""
+        own = [steps for instance, steps in self._steps.items() if self._side.calls[instance][0] == action]
+        return self._totals(list(itertools.chain(*own)))
 
-    def _after_a_call(self, action: str, states: States) -> States:
+    def totals(self, opened: OpenProgram, name: str) -> Totals:
+        """Divide the sets by the greatest total of a cost. With an index, that is the total of the worst element."""
+        (cost,) = (cost for cost in opened.machine.costs if cost.name == name)
+        worst: Totals = {0: self._among}
+        for amounts in amounts_of(opened.program, opened.grounder, cost):
+            own = self._totals(list(self._additions(amounts.by_instance)))
+            merged: Totals = defaultdict(lambda: self._graph.none)
+            for (first, with_first), (second, with_second) in itertools.product(worst.items(), own.items()):
+                merged[max(first, second, key=size_of)] |= with_first & with_second
+            worst = merged
+        return worst
+
+    def _additions(self, amounts: Mapping[int, Node]) -> Iterator[_Step]:
+        """Yield each step with each amount that it adds at some of its sets."""
+        nodes = self._side.program.graph
+        for instance, amount in amounts.items():
+            for step in self._steps.get(instance, ()):
+                state = self._states[step.source]
+                left = step.sets & self._graph.where(nodes.less(nodes.const(0), amount), state)
+                value = max(1, amount.low)
+                while left != self._graph.none:
+                    self._graph.diagrams.count_step()
+                    has_value = left & self._graph.where(nodes.equal(amount, nodes.const(value)), state)
+                    if has_value != self._graph.none:
+                        yield step._replace(sets=has_value, amount=value)
+                    left, value = left & ~has_value, value + 1
+
+    def _totals(self, additions: Sequence[_Step]) -> Totals:
+        greatest = max((step.amount for step in additions), default=1)
+        recent = deque([self._reached], maxlen=greatest)  # all levels below 0 are level 0
+        totals: Totals = {}
+        left = self._among
+        for total in itertools.count():
+            level = self._next_level(additions, recent)
+            if level == recent[0] and len(recent) == greatest:
+                break
+            going_on = self._graph.union(level)
+            totals[total] = left & ~going_on
+            left = going_on
+            if not level:
+                break
+            recent.append(level)
+        totals[None] = left
+        return {total: sets for total, sets in totals.items() if sets != self._graph.none}
+
+    def _next_level(self, additions: Sequence[_Step], recent: Sequence[States]) -> States:
         """Most steps lead to a later state, so in that order few states are visited twice."""
         found: States = {}
-        for source, target, sets in self._calls[action]:
+        for source, target, sets, amount in additions:
+            states = recent[max(0, len(recent) - amount)]
             if source in states:
                 self._add(found, target, states[source] & sets)
         queue, waiting = sorted(found), set(found)

@@ -11,6 +11,7 @@ from model.difference.facts import Fact, Kind
 from model.difference.tally import Tally
 from model.parameters.points import Point
 from model.parameters.ranges.one_set import Rejection
+from model.results.costs import size_of
 from model.results.covered import Covered
 
 _OF_PROPERTIES: Final = (
@@ -45,10 +46,14 @@ _WORDS: Final = {
 
 
 def columns(facts: Set[Fact]) -> dict[str, object]:
-    """What became of each property at one set, and what the change costs there."""
+    """What became of each property at one set, and what the change costs there. No limit is infinity."""
     words = {str(fact.subject): word for kind, word in _WORDS.items() for fact in facts if fact.kind is kind}
+    totals: dict[str, float] = {}
+    for name, figures in sorted((fact.cost for fact in facts if fact.kind is Kind.TOTAL), key=lambda cost: cost[0]):
+        totals |= {f"{name}_before": size_of(figures.old), f"{name}_after": size_of(figures.new)}
     return {
         **dict(sorted(words.items())),
+        **totals,
         "old_had_fault": Fact(Kind.SOUND) not in facts,
         "loses_run": Fact(Kind.LOSES_RUN) in facts,
         "gains_run": Fact(Kind.GAINS_RUN) in facts,

@@ -130,7 +130,7 @@ class ChangeSurvey:
         return chart
 
     def is_exact(self, fact: Fact) -> bool:
-        return self._has_calls if fact.kind is Kind.CALLS else fact.kind not in _INEXACT
+        return self._has_calls if fact.kind in (Kind.CALLS, Kind.TOTAL) else fact.kind not in _INEXACT
 
     def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
         """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet.
@@ -141,7 +141,7 @@ class ChangeSurvey:
         told += [Fact(Kind.CALLS, cost) for cost in greatest_changes(chart.facts).items()]
         yield from (chart.diagrams.nearest(chart.facts[fact]) for fact in told)
         for fact, sets in chart.facts.items():
-            if fact not in self._tally.examples and fact.kind not in (Kind.VACUOUS, Kind.CALLS):
+            if fact not in self._tally.examples and fact.kind not in (Kind.VACUOUS, Kind.CALLS, Kind.TOTAL):
                 yield chart.diagrams.nearest(sets)
         for fact, sets in chart.facts.items():
             name = str(fact.subject)

@@ -7,9 +7,10 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
+from model.difference.costs import shared_costs
 from model.difference.evidence import MostCalls
 from model.difference.facts import FAULT_OF, HIDDEN_DEADLOCK, Fact, Kind
-from model.difference.over_ranges.calls import CallCounter
+from model.difference.over_ranges.calls import CallCounter, Totals
 from model.difference.over_ranges.failures import in_doubt
 from model.difference.over_ranges.runs import AnyRun, Observed, RunSearch
 from model.difference.restating import former
@@ -26,8 +27,12 @@ from model.results.verdict import Outcome
 type _Facts = Iterator[tuple[Fact, Sets]]
 type _ByOutcome = Mapping[Outcome, Sets]
 
-_LEAST_WORK_FOR_CALLS: Final = 1.0
-"""The most calls change no verdict. So they get only twice the work of the rest of the chart, or this much."""
+_SHARE_FOR_CALLS: Final = 2
+"""The most calls change no verdict. So they get only this many times the work of the rest of the chart."""
+_SHARE_FOR_COSTS: Final = 6
+"""The costs that a spec names are what its author asks about, and they are counted in every set."""
+_LEAST_WORK_OF_A_CHART: Final = 0.5
+"""A smaller chart counts as this much, so that its figures are always found."""
 
 
 def chart_of(box: Box, olds: Sequence[OpenProgram], news: Sequence[OpenProgram], budget: Budget) -> Chart[Fact]:
@@ -50,7 +55,9 @@ def chart_of(box: Box, olds: Sequence[OpenProgram], news: Sequence[OpenProgram],
     for fact, sets in found:
         if fact.subject not in old_statements:  # the facts of a property have merged each with the new statement
             facts[fact] |= sets
-    with budget.trying_within(max(_LEAST_WORK_FOR_CALLS, 2 * (budget.spent - spent))):
+    has_costs = any(program.machine.costs for program in news)
+    share = _SHARE_FOR_COSTS if has_costs else _SHARE_FOR_CALLS
+    with budget.trying_within(share * max(_LEAST_WORK_OF_A_CHART, budget.spent - spent)):
         differing = facts[Fact(Kind.OLD_RUN)] | facts[Fact(Kind.NEW_RUN)]
         costs = [cost for path in paths for cost in path.costs(differing)]
         for fact, sets in [*costs, (Fact(Kind.COSTED), facts[Fact(Kind.BOTH)])]:
@@ -92,13 +99,19 @@ class _Paths:
             yield from ((Fact(Kind.HINT, (word, key)), sets & self._sets) for key, sets in side.cases.items())
 
     def costs(self, differing: Sets) -> _Facts:
-        """Yield the most calls that change. They can only at the sets with ``differing`` runs."""
-        before, after = (CallCounter(side, differing & self._sets) for side in (self._before, self._after))
+        """Yield the totals of the costs, and the most calls that change, which needs ``differing`` runs."""
+        named = shared_costs(self._old.opened.machine, self._new.opened.machine)
+        among = self._sets if named else differing & self._sets
+        before, after = (CallCounter(side, among) for side in (self._before, self._after))
+        for name in named:
+            for figures, sets in _paired(before.totals(self._old.opened, name), after.totals(self._new.opened, name)):
+                yield Fact(Kind.TOTAL, (name, figures)), sets
+                if figures.increase:
+                    yield from ((Fact(Kind.CALLS, (name, figures)), sets), (Fact(Kind.EFFECT), sets))
         for name in dict.fromkeys(call[0] for call in (*self._before.calls, *self._after.calls)):
-            figures = itertools.product(before.most_calls(name), after.most_calls(name))
-            for (old, with_old), (new, with_new) in figures:
-                if old != new:
-                    yield Fact(Kind.CALLS, (name, MostCalls(old, new))), with_old & with_new
+            for figures, sets in _paired(before.most_calls(name), after.most_calls(name)):
+                if figures.increase and name not in named:
+                    yield Fact(Kind.CALLS, (name, figures)), sets
 
     def _of_property(self, name: str) -> Iterator[tuple[Kind, Sets]]:
         old, new = self._old, self._new
@@ -171,6 +184,11 @@ class _Paths:
         for action in old.opened.machine.actions:
             fired, fires = (side.cases.get(("action", action.name), self._circuit.false) for side in (old, new))
             yield Fact(Kind.LOSES_ACTION, action.name), sound & fired & ~fires
+
+
+def _paired(before: Totals, after: Totals) -> Iterator[tuple[MostCalls, Sets]]:
+    for (old, with_old), (new, with_new) in itertools.product(before.items(), after.items()):
+        yield MostCalls(old, new), with_old & with_new
 
 
 def _worse(own: _ByOutcome, as_before: _ByOutcome) -> _ByOutcome:

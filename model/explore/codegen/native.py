@@ -70,7 +70,7 @@ def _analyses() -> Code:
             analyses.flag_cycles,
             analyses.sweep,
             analyses.spread_back,
-            analyses.most_steps,
+            analyses.most_costs,
             analyses.visit,
             analyses.classify,
             analyses.flag_values,

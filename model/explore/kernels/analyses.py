@@ -186,7 +186,7 @@ def spread_back(spans: I64, targets: I32, marks: U32, order: I32, size: int, fla
         first = last
 
 
-def most_steps(
+def most_costs(
     spans: I64,
     targets: I32,
     instances: int,
@@ -194,28 +194,35 @@ def most_steps(
     marks: U32,
     order: I32,
     size: int,
-    columns: I32,
     width: int,
-    most: I32,
+    constants: I64,
+    fields: I64,
+    bits: I64,
+    words: int,
+    most: I64,
     in_cycle: U8,
 ) -> None:
-    """Count the edges of ``width`` kinds on the paths from each component. ``columns`` has the kind of each instance.
+    """Add up ``width`` costs on the paths from each component. `model.explore.graph.Prices` explains the amounts.
 
-    ``most`` has a row of zeros for each component, and receives the largest counts. ``in_cycle`` receives a flag for
-    each kind that a cycle has. Edges of the kind ``width`` do not count. ``order`` has all nodes.
+    ``most`` has a row of zeros for each component, and receives the largest totals. ``in_cycle`` receives a flag for
+    each cost that a cycle adds to. ``order`` has all nodes.
     """
     for place in range(size):
         prefetch_edges(spans, targets, order, size, place)
         node = order[place]
         own = most + (EXCLUDED - 1 - marks[node]) * width
         for edge in range(first_edge(spans[node]), end_edge(spans[node])):
-            mark, column = marks[targets[edge]], columns[load_sized(instances, instance_bytes, edge)]
-            if mark == marks[node]:
-                in_cycle[column] = 1
-                continue
+            mark, row = marks[targets[edge]], load_sized(instances, instance_bytes, edge) * width
             after = most + (EXCLUDED - 1 - mark) * width
-            for kind in range(width):
-                own[kind] = max(own[kind], after[kind] + (kind == column))
+            for column in range(width):
+                amount = constants[row + column]
+                if words:
+                    field = fields + 3 * (row + column)
+                    amount += bits[node * words + field[0]] >> field[1] & field[2]
+                if mark != marks[node]:
+                    own[column] = max(own[column], after[column] + amount)
+                elif amount:
+                    in_cycle[column] = 1
 
 
 def visit(spans: I64, targets: I32, unvisited: U8, queue: I32, size: int) -> None:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from model.language.machine import checks
 from model.language.machine.carrying import carry_values
+from model.language.machine.costs import priced
 from model.language.python.errors import Location, SpecError
 from model.language.python.marks import is_property_marked
 from model.language.python.origins import reading_in
@@ -59,19 +60,20 @@ def read_action(
     with reading_in(recorded.stages[0]):
         carry_values(recorded)
         guards = tuple(recorded.guards)
-        updates = partial.with_checks(machine, name, recorded.updates)
         action = Action(
             name=name,
             doc=doc,
             parameters=parameters,
             choices=choices,
             guards=guards,
-            updates=updates,
+            updates=tuple(recorded.updates),
             at=at,
             blocks=tuple(recorded.blocks),
+            later_stages=tuple(recorded.stages[1:]),
         )
+        action = priced(machine, action)
+        action = replace(action, updates=partial.with_checks(machine, name, action.updates))
         if recorded.stage is not None:
-            action = replace(action, later_stages=tuple(recorded.stages[1:]))
             action = replace(action, guards=tuple(map(action.placed, guards)))
     if python_state is not None:
         machine._audit.aliases[name] = list(aliases.findings(recorded))

@@ -29,6 +29,8 @@ class MachineParts:
     variables: list[VariableBase] = field(default_factory=list, init=False)
     tables: list[Table[Any]] = field(default_factory=list, init=False)
     """The constants."""
+    costs: list[VariableBase] = field(default_factory=list, init=False)
+    """For each cost, the local variable that the ``charges`` of actions add to."""
     actions: list[Action] = field(default_factory=list, init=False)
     properties: list[Property] = field(default_factory=list, init=False)
     terminals: list[Property] = field(default_factory=list, init=False)

@@ -74,9 +74,12 @@ class Relinker:
             self._done[name] = _with(
                 self._done[name], updates=_same(updates, old.updates), blocks=_same(blocks, old.blocks)
             )
+            self._done[name] = _with(
+                self._done[name], charges=_same(tuple(map(self._update, old.charges)), old.charges)
+            )
             conditions = [guard.condition for guard in old.guards]
             conditions += [condition for block in old.blocks for condition in block.conditions]
-            self._settle(old, self._done[name], [*conditions, *expressions_of(old.updates)])
+            self._settle(old, self._done[name], [*conditions, *expressions_of(old.updates + old.charges)])
         return self._done[name]
 
     def _settle(self, old: object, new: object, roots: list[Expr]) -> None:

@@ -62,6 +62,8 @@ class Action:
     """All stages but the first, in the order of the source."""
     rerun: Rerun[Action] | None = field(default=None, repr=False)
     """Records it again; see `rerunning`."""
+    charges: tuple[Update, ...] = field(default=(), kw_only=True, repr=False)
+    """What it adds to costs. Only the engines that count costs read this; see `model.language.machine.costs`."""
 
     @property
     def symbols(self) -> tuple[Symbol, ...]:

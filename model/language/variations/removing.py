@@ -74,10 +74,21 @@ def _remove_data(machine: Machine, names: Collection[str]) -> None:
     machine.tables = [each for each in machine.tables if each.name not in names]
     machine.sorts = {sort: declared for sort, declared in machine.sorts.items() if sort.__name__ not in names}
     machine._kept_checks = {}  # these old forms of generated properties, kept for stored files, may use the data
+    _remove_costs_about(machine, names)
     machine.properties[:] = [_without_levels_about(names, claim) for claim in machine.properties]
     for user, used in _uses(machine):
         if used in names:
             raise SpecError(f"{used} cannot be removed, because {user} uses it", where())
+
+
+def _remove_costs_about(machine: Machine, names: Collection[str]) -> None:
+    """A cost keeps nothing from being removed. Without a part of its amount it would be wrong, so it goes too."""
+    lost = {cost.name for cost in machine.costs if any(sort.__name__ in names for sort in cost.sorts)}
+    for action in machine.actions:
+        used = {name for root in expressions_of(action.charges) for name in _names_in(root)}
+        if not used.isdisjoint(names):
+            lost |= {charge.variable.name for charge in action.charges}
+    machine.costs = [cost for cost in machine.costs if cost.name not in lost]
 
 
 def _without_levels_about(names: Collection[str], claim: Property) -> Property:

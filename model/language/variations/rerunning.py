@@ -12,6 +12,7 @@ from dataclasses import replace
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
+from model.language.machine.costs import with_charges
 from model.language.python.errors import SpecError, where
 from model.language.python.origins import Call
 from model.language.python.redirection import code_of
@@ -76,7 +77,12 @@ def run_again[Part: (Action, Property)](
 
 def differ(machine: Variation, first: Action | Property, second: Action | Property) -> bool:
     """Return whether two readings of one part state something else."""
-    return first is not second and _Shapes(first.name, machine._successors).differ(first, second)
+    if first is second:
+        return False
+    shapes = _Shapes(first.name, machine._successors)
+    if isinstance(first, Action) and isinstance(second, Action) and (first.charges or second.charges):
+        return shapes.differ(replace(first, updates=with_charges(first)), replace(second, updates=with_charges(second)))
+    return shapes.differ(first, second)
 
 
 def compared(old: Action, new: Action) -> Callable[[Expr], bool] | None:
