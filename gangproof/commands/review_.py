@@ -75,7 +75,7 @@ if TYPE_CHECKING:
     "--fail-on-regression",
     "require_pair",
     is_flag=True,
-    help="Exit with 1 if AFTER is worse than BEFORE in any respect.",
+    help="Exit with 1 only if AFTER is worse than BEFORE in some respect.",
 )
 @click.option(
     "--time-limit",
@@ -113,27 +113,23 @@ def command(
     If the input has no gangs, the review draws workloads, and looks for one that breaks the configuration.
     For a cluster that is only planned, give its queues and --nodes.
 
-    Two paths that are each a whole input are compared as BEFORE and AFTER. With --fail-on-regression, --junit and
-    --sarif report each regression.
+    Two paths that are each a whole input are compared as BEFORE and AFTER. The review then fails if AFTER has a
+    violation. With --fail-on-regression, it fails only if AFTER is worse than BEFORE.
 
-    Exit status: 0 reviewed, whatever the findings; 1 a regression with --fail-on-regression, or placement validation
-    failed; 2 bad input; 3 a check or the optimum is undecided.
+    Exit status: 0 no violation; 1 a check is violated, now or with more such gangs, there is an eviction loop, or
+    placement validation failed; 2 bad input; 3 a check or the optimum is undecided.
     """
-    fail_on_regression, fixes = options["require_pair"], options["fixes"]
-    if reports and not fail_on_regression:  # such a review passes whatever it finds, and so would its report
-        raise click.UsageError("--junit and --sarif report regressions: give BEFORE, AFTER and --fail-on-regression")
     if output is None and not as_json:
         output = Path("report.html")
     result = gangproof.review_cluster(*paths, output=output, **without_default_limits(options))
-    review, changed = result.review, result.changes
     print_result(result, as_json, verbose=verbose)
     if not as_json:
         page = f"The page is in {output}{'' if verbose else '; --verbose has details'}."
-        click.echo(paragraph(" ".join([page, *_other_files(review, fixes, options["workload"])])))
-    if changed and reports:
-        from gangproof.commands.ci.suites import of_changes
+        click.echo(paragraph(" ".join([page, *_other_files(result.review, options["fixes"], options["workload"])])))
+    if reports:
+        from gangproof.commands.ci.reviews import of_review
 
-        reports.write(lambda: of_changes(changed))
+        reports.write(lambda: of_review(result))
     return result.exit_status
 
 

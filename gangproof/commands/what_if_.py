@@ -61,7 +61,8 @@ def command(
     INPUT is a snapshot, or files or directories of manifests. Nothing is applied to a cluster.
     About a table of jobs, ask only for --gang.
 
-    Exit status: 0 the gangs start now and no change makes anything worse; 1 otherwise; 2 bad input; 3 unknown.
+    Exit status: 0 the gangs start now, no change makes anything worse, and there is no eviction loop; 1 otherwise;
+    2 bad input; 3 unknown.
     """
     counts = {name: sum(count for count, own in add_nodes if own == name) for _, name in add_nodes}
     result = gangproof.what_if(*paths, add_nodes=counts, **without_default_limits(options))

@@ -56,8 +56,11 @@ def review_document(result: Reviewed, *, verbose: bool = False, with_fixes: bool
         yield _differences(changes, verbose)
     if not changes or verbose or with_fixes or review.fixes or (changes.regressions and review.workload):
         yield from _whole(review) if verbose else _fitted(result)
-    elif changes.regressions and isinstance(review.subject.question, Cluster) and review.subject.has_gangs:
-        yield _SEARCH_FOR_FIXES
+    else:
+        if not result.fails_on_regression:
+            yield from _violated_afterwards(review)
+        if changes.regressions and isinstance(review.subject.question, Cluster) and review.subject.has_gangs:
+            yield _SEARCH_FOR_FIXES
     yield validation_line(review.subject.has_unapplied_manifests)
     yield release_line(review.subject.release)
 
@@ -79,6 +82,14 @@ def _differences(changes: Changes, verbose: bool) -> Lines:
             doubt_list(changes),
         ]
     )
+
+
+def _violated_afterwards(review: Review) -> Iterator[Block]:
+    """A violation that both inputs have is no difference, but it decides the exit status."""
+    titles = [f"'{check.title}'" for check in review.checks if check.result.verdict is Verdict.VIOLATED]
+    titles += [f"'{result.question.title}' with more gangs" for result in review.lasting if result.violations]
+    if titles:
+        yield f"VIOLATED after the change: {series(titles)}."
 
 
 def _whole(review: Review) -> Iterator[Block]:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from gangproof.analysis.verification import Verdict
 from gangproof.output.answer import Answer, Json, without_notices
 from gangproof.output.rows import Row
 from gangproof.output.text import to_text
@@ -70,10 +71,27 @@ class Reviewed(Answer):
 
     @property
     def exit_status(self) -> int:
-        """1 for an invalid placement or a regression that counts, 3 if undecided, and 0 whatever else is found."""
-        if self.all_refusals or (self.fails_on_regression and self.changes and self.changes.regressions):
+        """1 for a violation or an invalid placement, 3 if something is undecided, and otherwise 0.
+
+        With ``fails_on_regression``, a regression takes the place of a violation.
+        """
+        if self.changes and self.fails_on_regression:
+            has_failed = bool(self.changes.regressions)
+        else:
+            has_failed = self.has_violation
+        if has_failed or self.all_refusals:
             return 1
         return 0 if all(review.decided for review in self.reviews) else 3
+
+    @property
+    def has_violation(self) -> bool:
+        """Whether a check is violated, now or when more such gangs arrive, or there is an eviction loop.
+
+        For two inputs, it is about AFTER.
+        """
+        review = self.review
+        results = (*(check.result for check in review.checks), *review.lasting)
+        return bool(review.loops) or any(result.verdict is Verdict.VIOLATED for result in results)
 
     @property
     def reviews(self) -> tuple[Review, ...]:

@@ -99,7 +99,7 @@ def test_a_read_only_home(folder: Path) -> None:
         "verify-certificate ../proof",
         "sweep gang apps=2,3",
         "mutants gang",
-        "review $EXAMPLE -o ../page.html",
+        "review $EXAMPLE -o ../page.html || [ $? = 1 ]",  # its gangs can deadlock
     ]
     status, _, err = finish(start(folder, "; $GP ".join([home, *commands]), mounts=True))
     assert status == 0, err
@@ -110,7 +110,8 @@ def test_no_fonts_and_an_ascii_locale(folder: Path) -> None:
     draw = "$GP compare $EXAMPLE --plots=.; $GP sweep gang apps=2 --plot=sweep.svg"
     bare = """for fonts in /usr/share/fonts /usr/local/share/fonts /etc/fonts; do
         [ ! -d $fonts ] || mount -t tmpfs none $fonts; done; export HOME=$PWD LC_ALL=C PYTHONUTF8=0"""
-    script = f"mkdir a b; cd a; {draw}; cd ../b; {bare}; {draw}; $GP review $EXAMPLE -o page.html"
+    review = "$GP review $EXAMPLE -o page.html || [ $? = 1 ]"  # its gangs can deadlock
+    script = f"mkdir a b; cd a; {draw}; cd ../b; {bare}; {draw}; {review}"
     status, _, err = finish(start(folder, script, mounts=True))
     assert status == 0, err
     for name in ("sweep.svg", "gap.svg"):

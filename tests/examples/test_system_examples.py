@@ -51,7 +51,8 @@ def test_the_commands_of_the_readme_run(
     for command in commands:
         program, *arguments = shlex.split(command)
         assert program == "gangproof"
-        assert run(arguments) == 0, capsys.readouterr().err
+        is_violated = arguments[0] == "review" and name != "kueue-cohort"
+        assert run(arguments) == (1 if is_violated else 0), capsys.readouterr().err
     assert "Traceback" not in capsys.readouterr().err
 
 

@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
     from gangproof.designs.mutants.generated import MutationReport
     from gangproof.designs.sweeps.run import Sweep
-    from gangproof.review.difference import Changes
     from gangproof.review.lint.answer import Linted
     from model.conform import Conformance
     from model.language import Machine
@@ -297,36 +296,6 @@ def of_lint(paths: Sequence[str], linted: Linted) -> Suite:
             if f.rule is rule
         ] or [passed]
     return Suite(" ".join(paths), tuple(cases))
-
-
-_NO_REGRESSION: Final = {
-    "gang": "No gang that was admitted becomes pending.",
-    "property": "No property becomes violated.",
-    "lint": "No lint rule has more findings than before.",
-}
-
-
-def of_changes(changed: Changes) -> Suite:
-    """Return a case for each regression, one that passes for each kind without any, and one for each side's answer."""
-    cases, subject = [], changed.after.subject
-    for kind, about in _NO_REGRESSION.items():
-        passed = Case(kind, f"{kind}-regression", about, Status.PASSED, "", ())
-        failed = []
-        for each in changed.regressions:
-            if each.kind == kind:
-                otherwise = (subject.gang_places.get(each.name, subject.files[0]),)
-                where = next((f.where for f in subject.findings if f.why == each.why), otherwise)
-                name, places = f"{kind} {each.name}", tuple(map(Place.parse, where))
-                message = f"{name}: {each.before} -> {each.after}" + (f": {each.why}" if each.why else "")
-                failed.append(replace(passed, name=name, status=Status.FAILED, message=message, places=places))
-        cases += failed or [passed]
-    about = "Every check and the optimum are decided, and both placements pass validation."
-    for side, review in (("before", changed.before), ("after", changed.after)):
-        refusals = review.placed.refusals
-        status = Status.FAILED if refusals else Status.PASSED if review.decided else Status.UNKNOWN
-        message = "; ".join(refusals) or ("decided" if review.decided else "a check or the optimum is undecided")
-        cases.append(Case(side, "review", about, status, f"{side}: {message}", (Place(review.subject.files[0]),)))
-    return Suite(f"{changed.before.subject.title} {subject.title}", tuple(cases))
 
 
 def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:

@@ -129,13 +129,13 @@ class WhatIf(AboutCluster):
         ]
 
     def is_acceptable(self) -> bool | None:
-        """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""
+        """Return whether the gangs start, nothing gets worse, and there is no eviction loop. None is unknown."""
         pending = [each.diagnosis for each in self.gangs if each.diagnosis]
         outlooks = {Outlook.UNKNOWN if may_start_now(each) and not self.may_wait else each.outlook for each in pending}
         is_worse = self.comparison and self.comparison.regressions and self.changes_cluster
         if self.may_wait:
             outlooks.discard(Outlook.WAIT)
-        if outlooks - {Outlook.UNKNOWN} or is_worse:
+        if outlooks - {Outlook.UNKNOWN} or is_worse or self.loops:
             return False
         if self.no_evictions and any(each.evicts for each in self.gangs):
             return False

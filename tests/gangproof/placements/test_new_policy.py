@@ -38,7 +38,8 @@ def test_every_command_runs_a_new_policy_with_its_options(command, settings, mon
     register("newest-first", f"{__name__}:POLICY")
     CALLS.clear()
     more = settings if command == "simulate" else []
-    assert run([command, EXAMPLE, "--policy", "newest-first", "--option", "depth=2", "--json", *more]) == 0
+    status = 1 if command == "review" else 0  # the gangs of the example can deadlock
+    assert run([command, EXAMPLE, "--policy", "newest-first", "--option", "depth=2", "--json", *more]) == status
     assert CALLS
     assert all(each == {"depth": 2} for each in CALLS)
 

@@ -65,7 +65,8 @@ def program(source):
 
 @pytest.mark.parametrize("command", COMMANDS)
 def test_every_command_runs_a_function_in_a_file(command, capsys):
-    assert call(command, f"{EXAMPLE}/scheduler.py:smallest_first") == 0
+    status = 1 if command == "review" else 0  # the gangs of the example can deadlock
+    assert call(command, f"{EXAMPLE}/scheduler.py:smallest_first") == status
     assert "scheduler.py:smallest_first" in json.dumps(json.loads(capsys.readouterr().out))
 
 

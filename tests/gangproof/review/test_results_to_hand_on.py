@@ -33,3 +33,13 @@ def test_the_comment_and_the_page_name_no_option(names, tmp_path):
     result = gangproof.review_cluster(*(EXAMPLES / name for name in names), output=tmp_path / "page.html")
     assert OPTION.search(str(result))
     assert OPTION.findall(result.markdown() + (tmp_path / "page.html").read_text()) == []
+
+
+@pytest.mark.extended
+def test_a_review_with_a_violation_is_false() -> None:
+    before, after = (EXAMPLES / "volcano-weights" / name for name in ("before", "after"))
+    assert gangproof.review_cluster(before)
+    assert not gangproof.review_cluster(after)
+    unchanged = gangproof.review_cluster(after, after)
+    assert (bool(unchanged), "VIOLATED" in str(unchanged)) == (False, True)
+    assert gangproof.review_cluster(after, after, require_pair=True)

@@ -72,7 +72,7 @@ def cluster(**changes: object) -> Cluster:
 @pytest.mark.extended
 def test_review_of_the_example(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     page = tmp_path / "report.html"
-    assert run(["review", str(EXAMPLE), "-o", str(page), "--json"]) == 0
+    assert run(["review", str(EXAMPLE), "-o", str(page), "--json"]) == 1
     parsed = json.loads(capsys.readouterr().out)
     validator("review").validate(parsed)
     assert parsed["gap"] > 0

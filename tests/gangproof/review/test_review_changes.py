@@ -44,7 +44,7 @@ def edited(source: str | Path, target: Path, file: str, old: str, new: str) -> s
     ],
 )
 def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: list[str]) -> None:
-    assert run(["review", *paths, "--json"]) == 0
+    assert run(["review", *paths, "--json"]) == 1
     answer = json.loads(capsys.readouterr().out)
     validator("review").validate(answer)
     assert [(c["name"], c["before"], c["after"], c["regression"]) for c in answer["changes"]] == [
@@ -110,7 +110,7 @@ def test_a_violation_that_moves_to_another_limit_is_no_regression(tmp_path: Path
 @pytest.mark.no_cover
 def test_a_lower_maximum_of_a_ray_group(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     after = edited(EXAMPLES / "raycluster", tmp_path, "cluster.yaml", "maxReplicas: 3", "maxReplicas: 1")
-    assert run(["review", str(EXAMPLES / "raycluster"), after, "--json"]) == 0
+    assert run(["review", str(EXAMPLES / "raycluster"), after, "--json"]) == 1
     found = {c["name"]: (c["before"], c["after"]) for c in json.loads(capsys.readouterr().out)["changes"]}
     assert (found["train"], found["gpu"]) == (("admitted", "pending"), ("2", "0"))
     assert found["group gpu: max_workers"] == ("3", "1")

@@ -93,6 +93,7 @@ class Commands:
     def text(self, command: str, *more: str) -> str:
         result = CliRunner().invoke(cli, [command, *map(str, self.words[command]), *more], catch_exceptions=False)
         assert result.exit_code in (0, 1, 3), result.output
+        self.status = result.exit_code
         return result.stdout
 
     def json(self, command: str) -> Any:
@@ -121,6 +122,7 @@ def test_the_first_line_names_a_loop_just_if_kueue_has_one(folder, read, tmp_pat
         if real["loops"]:
             headline = commands.headline(command)
             assert "eviction loop" in headline
+            assert command == "explain-pending" or commands.status == 1
             assert "no problem" not in headline
             assert all(f"default/{name}" in headline for name in real["evictions"])
         else:

@@ -135,13 +135,42 @@ def test_a_proof_states_its_assumptions(line: str, stated: list[str], absent: li
 @pytest.mark.no_cover
 def test_the_regressions_of_a_change() -> None:
     before, after = "examples/volcano-weights/before", "examples/volcano-weights/after"
-    assert run(["review", before, after, "--junit=out.xml"]) == 2
     assert reported(f"review {after} {before} --fail-on-regression") == (0, [])
     status, told = reported(f"review {before} {after} --fail-on-regression")
     assert (status, [r["ruleId"] for r in told]) == (1, ["gang-regression"] * 2 + ["property-regression"])
     assert told[0]["message"]["text"].startswith("gang ml/pretrain: admitted -> pending: queue root.training")
     assert "kind: Job" in text_at(told[0]["locations"][0])
     assert told[0]["locations"][0]["physicalLocation"]["region"] == {"startLine": 11}
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("inputs", "rules"),
+    [
+        ("before", []),
+        ("after", ["every_gang_can_start"]),
+        ("after before", []),
+        ("before after", ["every_gang_can_start"]),
+        ("after after", ["every_gang_can_start"]),
+    ],
+)
+def test_a_review_fails_if_its_last_input_has_a_violation(inputs: str, rules: list[str]) -> None:
+    status, told = reported("review --json " + " ".join(f"examples/volcano-weights/{name}" for name in inputs.split()))
+    assert (status, [r["ruleId"] for r in told]) == (1 if rules else 0, rules)
+    assert all("kind: Job" in text_at(r["locations"][0]) for r in told)
+
+
+@pytest.mark.extended
+def test_an_old_violation_is_no_regression() -> None:
+    after = "examples/volcano-weights/after"
+    assert reported(f"review {after} {after} --fail-on-regression") == (0, [])
+
+
+@pytest.mark.extended
+def test_a_drawn_violation_is_reported() -> None:
+    status, told = reported("review --json examples/no-jobs-yet --draws 6")
+    assert status == 1
+    assert "no_deadlock" in {r["ruleId"] for r in told}
 
 
 def test_a_tighter_limit_of_a_group_is_a_regression() -> None:

@@ -91,7 +91,7 @@ def apply_every_fix(source, tmp_path, capsys, seconds=600):
     """Return the changes that were proposed."""
 
     def review(folder, *more):
-        assert run(["review", str(folder), "--json", "--time-limit", str(seconds), *more]) in (0, 3)
+        assert run(["review", str(folder), "--json", "--time-limit", str(seconds), *more]) in (0, 1, 3)
         return json.loads(capsys.readouterr().out)
 
     original = {path: path.read_bytes() for path in source.iterdir()}
@@ -229,5 +229,5 @@ def test_the_page_lists_gangs_on_hold(tmp_path):
     objects, page = volcano(), tmp_path / "report.html"
     objects[2]["spec"]["queue"] = "no-such-queue"
     objects[-1]["spec"]["schedulingGates"] = [{"name": "example.com/wait"}]
-    assert run(["review", str(written(tmp_path, objects)), "-o", str(page), "--fixes", str(tmp_path / "fixes")]) == 0
+    assert run(["review", str(written(tmp_path, objects)), "-o", str(page), "--fixes", str(tmp_path / "fixes")]) == 1
     assert all(each in page.read_text() for each in ("no-such-queue", "example.com/wait"))

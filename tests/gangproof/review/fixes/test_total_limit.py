@@ -63,7 +63,7 @@ def test_a_limit_of_the_caller_replaces_the_default_total(limits, total, tmp_pat
     totals, limit = [], budget.TotalLimit
     monkeypatch.setattr(budget, "TotalLimit", lambda seconds: totals.append(seconds) or limit(seconds))
     path = saved(tmp_path, [node(4), yunikorn_conf({"name": "a"}), yunikorn_job("x", 3)])
-    assert run(["review", str(path), "--json", *limits]) == 0
+    assert run(["review", str(path), "--json", *limits]) == 1  # several such gangs can deadlock
     gangproof.what_if(path, gangs=["x"], **({"time_limit": 30.0} if limits else {}))
     assert totals == [total, math.inf if limits else 90]
 
