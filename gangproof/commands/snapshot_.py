@@ -58,20 +58,20 @@ def command(output: Path, ray: str | None, **options: Any) -> int:
 
     to_stdout = output == Path("-")
     snapshot = gangproof.snapshot(None if to_stdout else output, ray=ray, **options)
+    names = "are anonymized" if options["anonymize"] else "are kept; --anonymize replaces them"
     if isinstance(snapshot, RaySnapshot):
-        return _ray(snapshot, output)
+        return _ray(snapshot, output, names)
     if to_stdout:
         warn(snapshot.warnings)
         sys.stdout.buffer.writelines(line.encode() for line in snapshot.lines())
         return 0
     print_result(snapshot, as_json=False)
-    names = "are anonymized" if options["anonymize"] else "are kept; --anonymize replaces them"
     echo(f"\nWrote {sum(map(len, snapshot.objects.values()))} objects. Names and labels {names}.")
     echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
     return 0
 
 
-def _ray(snapshot: RaySnapshot, output: Path) -> int:
+def _ray(snapshot: RaySnapshot, output: Path, names: str) -> int:
     to_stdout = output == Path("-")
     if not snapshot.configuration:
         warn(["the node types are missing: name the cluster YAML or the RayCluster with --ray-config"])
@@ -80,6 +80,6 @@ def _ray(snapshot: RaySnapshot, output: Path) -> int:
         return 0
     nodes = len(snapshot.content["status"]["cluster_resource_state"]["node_states"])
     types = f", and the node types of {snapshot.configuration}" if snapshot.configuration else ""
-    echo(paragraph(f"Wrote {nodes} nodes with their demand{types}. Names and labels are kept."))
+    echo(paragraph(f"Wrote {nodes} nodes with their demand{types}. Names and labels {names}."))
     echo(f"Next: gangproof explain-pending {shlex.quote(str(output))}")
     return 0

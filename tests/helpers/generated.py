@@ -10,9 +10,11 @@ from pathlib import Path
 import gangproof
 from gangproof.commands.schemas import schemas
 from gangproof.placements.rankings.figure import dot_plot
+from gangproof.review.snapshots.public import LITERALS_FILE
 from gangproof.runtime.owners import CHECKSUMS
 from specs.registry import SLICED
 from tests.helpers.docs import console_blocks
+from tests.helpers.gangproof.public_texts import public_texts
 from tests.helpers.model import language_page
 from tests.helpers.notebooks import executed
 from tests.helpers.paths import ROOT
@@ -27,6 +29,7 @@ Job = tuple[Path, Callable[[str], str]]
 def jobs(max_states: int) -> Iterator[Job]:
     """Yield the cheapest first. A file may have several."""
     yield CHECKSUMS, lambda _: derived.checksums()
+    yield LITERALS_FILE, lambda _: public_texts()
     for file, schema in schemas():
         yield file, lambda _, schema=schema: schema
     api_reference = runpy.run_path(str(ROOT / "docs" / "site" / "api_reference.py"))

@@ -1,7 +1,7 @@
 """Replaces the names in a snapshot without changing its answers.
 
-Names are replaced word by word, so a pod's name still starts with that of its Job. The replacements sort like the
-words that they replace, because schedulers break ties by name.
+Only the texts that `public` lists are kept. All others are replaced word by word, so a pod's name still starts with
+that of its Job. The replacements sort like the words that they replace, because schedulers break ties by name.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ import string
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
 
+from gangproof.review.snapshots import public
 from gangproof.review.snapshots.devices import with_selector_results
 from gangproof.review.snapshots.redact import redact
-from gangproof.review.snapshots.rules import Names, Population
+from gangproof.review.snapshots.rules import Names, Population, Rule
+from reference.manifests.core.devices import OF_CLASS
 from reference.manifests.core.objects import RUN_SUFFIX
 from reference.manifests.core.pods import COSCHEDULING_NAMES, SCHEDULER_NAMES
 from reference.manifests.scheduler_names import MISTAKES_FOR_DEFAULT, UNMODELLED_NAMES
-from reference.manifests.schemas.table import table
-from reference.manifests.volcano.unknown_keys import KNOWN_ARGUMENTS
 from reference.parsing.pruning import REMOVED
 
 Objects = Mapping[str, list[dict[str, Any]]]
@@ -44,26 +44,15 @@ _RESERVED: Final = frozenset(
 """The words of names and label values that mean something to a scheduler, a controller or a reader."""
 _BOUNDS: Final = frozenset({"root", "main", "g", "h", "p", "q"})
 """A replacement is on the same side of each. So it keeps the initial g or p of an instance type with GPUs."""
-_PUBLIC_KEY: Final = re.compile(
-    r"(?!node-r(ole|estriction)\.|feature\.node\.)"
-    r"([\w.-]+\.)?(kubernetes\.io|k8s\.io|x-k8s\.io|volcano\.sh|yunikorn\.apache\.org"
-    r"|kai\.scheduler|run\.ai|runai|ray\.io|kubeflow\.org|codeflare\.dev|gangproof\.dev|istio\.io|linkerd\.io"
-    r"|nvidia\.com|amd\.com|google\.com|gke\.io|amazon(aws)?\.com|eksctl\.io|azure\.com"
-    r"|aws\.com|k8s\.aws|karpenter\.(sh|k8s\.\w+))/.*"
-    r"|queue|applicationId|project|priorityClassName|component|job-name|controller-uid|istio-injection|metadata\.name"
-    r"|ToBeDeletedByClusterAutoscaler|DeletionCandidateOfClusterAutoscaler"
-    r"|spark-role|spark-app-selector|pod-template-hash|controller-revision-hash|pod-group\.scheduling\.sigs\.k8s\.io"
-)
 _OF_A_CLASS: Final = re.compile(
-    r".+(?=\.(storageclass\.storage|deviceclass\.resource)\.k8s\.io/)|(?<=^deviceclass\.resource\.kubernetes\.io/).+"
+    r"(?P<class>.+)(?P<domain>\.(storageclass\.storage|deviceclass\.resource)\.k8s\.io/)(?P<counted>.*)"
 )
-"""The name of a StorageClass or a DeviceClass inside the name of a resource."""
+"""The key of a ResourceQuota that limits a StorageClass or a DeviceClass."""
 _STANDARD_RESOURCES: Final = """
     cpu vcore memory gpu tpu pods storage ephemeral-storage hugepages- object_store_memory podgroups workloads
     services services.nodeports services.loadbalancers configmaps secrets persistentvolumeclaims
-    replicationcontrollers resourcequotas nodes
+    replicationcontrollers resourcequotas nodes devices nvidia.com/gpu nvidia.com/mig- amd.com/gpu google.com/tpu
     """.split()  # noqa: SIM905 - a table of words
-_BUILT_IN_GROUPS: Final = ("", "apps", "batch", "policy", "autoscaling")
 _CONDITIONS: Final = frozenset(
     """
     Ready MemoryPressure DiskPressure PIDPressure NetworkUnavailable
@@ -87,42 +76,72 @@ def anonymize(objects: Objects) -> Objects:
     return {resource: list(filter(None, (redact(obj, names) for obj in own))) for resource, own in objects.items()}
 
 
-def _is_public_group(group: str) -> bool:
-    return group in _BUILT_IN_GROUPS or _PUBLIC_KEY.fullmatch(f"{group}/") is not None
+def anonymize_value(value: Any, rule: Rule) -> Any:
+    """Return what ``rule`` keeps of a value, with other names."""
+    census = _Census()
+    rule.apply(value, census)
+    return rule.apply(value, _Pseudonyms(census))
 
 
 @functools.cache
-def _public_fields() -> frozenset[str]:
-    """Return the keys that upstream defines. YuniKorn's file has no schema, and two keys that are not kept."""
-    return frozenset({"checksum", "limit"}).union(KNOWN_ARGUMENTS, *table().structs.values())
+def _beginnings_of_resources() -> frozenset[str]:
+    return frozenset(name[:length] for name in _STANDARD_RESOURCES for length in range(len(name) + 1))
 
 
 class _Anonymous(Names):
-    """Passes every private text to ``name``."""
+    """Passes every text that is not `public` to ``name``."""
+
+    def constant(self, text: str) -> str:
+        return re.sub(r"[^\s,/]+", lambda found: self._one_constant(found[0]), text)
+
+    def _one_constant(self, text: str) -> str:
+        if text.lower() in public.constants() or public.is_amount(text):
+            return text
+        parts = public.CONSTANT_PARTS.split(text)  # every second one is a match
+        return "".join(part if position % 2 else self.name(part) for position, part in enumerate(parts))
 
     def key(self, text: str) -> str:
-        return text if _PUBLIC_KEY.fullmatch(text) else self.name(text)
+        if text in public.label_keys():
+            return text
+        if prefix := next(filter(text.startswith, public.KEY_PREFIXES), None):
+            return prefix + self._amount(text.removeprefix(prefix))
+        domain, slash, name = text.partition("/")
+        if not slash:
+            return self.name(text)
+        return f"{self.group(domain)}/{name if name in public.KEY_NAMES else self.name(name)}"
+
+    def _amount(self, text: str) -> str:
+        return text if public.is_amount(text) else self.name(text)
 
     def field(self, text: str) -> str:
-        return text if text in _public_fields() else self.key(text)
+        return text if text in public.fields() else self.key(text)
 
     def resource(self, text: str) -> str:
         prefix, name = re.fullmatch(r"(\s*(?:requests\.|limits\.)?)(.*)", text, re.DOTALL).groups()  # type: ignore[union-attr]
-        if _OF_A_CLASS.search(name):
-            return prefix + _OF_A_CLASS.sub(lambda found: self.name(found[0]), name, count=1)
+        return prefix + self._resource_name(name)
+
+    def _resource_name(self, name: str) -> str:
+        if of_class := _OF_A_CLASS.fullmatch(name):
+            counted = self.resource(of_class["counted"])
+            return f"{self.name(of_class['class'])}{of_class['domain']}{counted}"
+        if name.startswith(OF_CLASS):
+            return OF_CLASS + self.name(name.removeprefix(OF_CLASS))
         if name.startswith("count/"):
             plural, dot, group = name.removeprefix("count/").partition(".")
-            is_public = plural in _STANDARD_RESOURCES or _is_public_group(group)
-            return f"{prefix}count/{plural if is_public else self.name(plural)}{dot}{self.group(group)}"
-        if "/" in name:
-            return prefix + self.key(name)
-        # Kueue excludes resources by a prefix of their names.
-        word = name.strip().lower()
-        is_standard = word.startswith("hugepages-") or any(each.startswith(word) for each in _STANDARD_RESOURCES)
-        return text if is_standard or _PUBLIC_KEY.fullmatch(f"{word}/") else prefix + self.name(name)
+            return f"count/{self.constant(plural)}{dot}{self.group(group)}"
+        if name.startswith("hugepages-"):
+            return "hugepages-" + self._amount(name.removeprefix("hugepages-"))
+        # Kueue excludes resources by a prefix of their names, so each beginning of a public name stays too.
+        if name.strip().lower() in _beginnings_of_resources():
+            return name
+        return self.key(name) if "/" in name else self.group(name)
 
     def group(self, text: str) -> str:
-        return text if _is_public_group(text) else self.name(text)
+        labels = text.split(".")
+        for start in range(len(labels)):
+            if ".".join(labels[start:]) in public.domains():
+                return ".".join([*map(self.name, labels[:start]), *labels[start:]])
+        return self.name(text)
 
     def condition(self, text: str) -> str:
         return text if text in _CONDITIONS else self.name(text)

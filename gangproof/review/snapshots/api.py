@@ -55,9 +55,9 @@ def snapshot(
     of a GCS, a Ray cluster is collected instead, as by ``snapshot_ray``.
     """
     if ray is not None:
-        if context or kubeconfig or anonymize:
-            raise UsageError("`context`, `kubeconfig` and `anonymize` do not apply to `ray`")
-        return snapshot_ray(ray, output, config=ray_config, python=ray_python, timeout=timeout)
+        if context or kubeconfig:
+            raise UsageError("`context` and `kubeconfig` do not apply to `ray`")
+        return snapshot_ray(ray, output, config=ray_config, python=ray_python, timeout=timeout, anonymize=anonymize)
     if ray_config or ray_python:
         raise UsageError("`ray_config` and `ray_python` need `ray`")
     configuration = None if kubeconfig is None else Path(kubeconfig)

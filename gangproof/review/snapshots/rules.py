@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Container, Mapping
 from dataclasses import dataclass, field, replace
@@ -24,6 +23,10 @@ class Names:
 
     def name(self, text: str, population: Population = "") -> str:
         """Return the name of an object or a user, or the value of a label."""
+        return text
+
+    def constant(self, text: str) -> str:
+        """Return a text that should be an amount, a time or a constant of an API, such as a kind or a reason."""
         return text
 
     def key(self, text: str) -> str:
@@ -89,12 +92,12 @@ def removed(value: Any) -> Any:
 class Scalar(Rule):
     """A number, a boolean or a text, which goes through ``convert``."""
 
-    convert: Callable[[str, Names], str] | None = None
+    convert: Callable[[str, Names], str]
 
     def _apply(self, value: Any, names: Names) -> Any:
         if type(value) is dict:
             return removed(value)
-        return self.convert(value, names) if self.convert and type(value) is str else value
+        return self.convert(value, names) if type(value) is str else value
 
 
 @dataclass(frozen=True, slots=True)
@@ -212,8 +215,13 @@ def in_json(rule: Rule) -> Rule:
     return Custom(reduce, rule.member)
 
 
-VALUE: Final = Scalar()
-"""A number, a boolean, a time, a quantity or a constant of an API: anything but a name."""
+def _api_version(text: str, names: Names) -> str:
+    group, slash, version = text.rpartition("/")
+    return names.group(group) + slash + names.constant(version)
+
+
+VALUE: Final = Scalar(lambda text, names: names.constant(text))
+"""A number, a boolean, a time, a quantity or a constant of an API. ``--anonymize`` replaces any other text."""
 NAME: Final = Scalar(lambda text, names: names.name(text))
 NAMESPACE: Final = Scalar(lambda text, names: names.name(text, "namespace"))
 USER: Final = Scalar(lambda text, names: names.name(text, "user"))
@@ -221,7 +229,7 @@ KEY: Final = Scalar(lambda text, names: names.key(text))
 FIELD: Final = Scalar(lambda text, names: names.field(text))
 RESOURCE: Final = Scalar(lambda text, names: names.resource(text))
 GROUP: Final = Scalar(lambda text, names: names.group(text))
-API_VERSION: Final = Scalar(lambda text, names: re.sub(".+(?=/)", lambda group: names.group(group[0]), text, count=1))
+API_VERSION: Final = Scalar(_api_version)
 CONDITION: Final = Scalar(lambda text, names: names.condition(text))
 SCHEDULER: Final = Scalar(lambda text, names: names.scheduler(text))
 MESSAGE: Final = Scalar(lambda text, names: names.message(text))

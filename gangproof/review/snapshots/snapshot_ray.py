@@ -9,12 +9,14 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from importlib import resources
 from pathlib import Path
 from typing import Any, Final
 
+from gangproof.review.snapshots.anonymize import anonymize_value
+from gangproof.review.snapshots.kept.ray_state import RAY_STATE
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
@@ -35,6 +37,10 @@ class RaySnapshot:
     content: Mapping[str, Any]
     configuration: str
 
+    def anonymized(self) -> RaySnapshot:
+        """Return the snapshot with other names, and the same answers."""
+        return replace(self, content=anonymize_value(dict(self.content), RAY_STATE))
+
     def lines(self) -> Iterator[str]:
         """Yield the snapshot as JSON."""
         yield json.dumps(self.content, indent=1) + "\n"
@@ -48,11 +54,13 @@ def snapshot_ray(
     config: StrPath | None = None,
     python: StrPath | None = None,
     timeout: float = 600,
+    anonymize: bool = False,
 ) -> RaySnapshot:
     """Collect nodes, demand, placement groups and the autoscaler's node types from the GCS at ``address``.
 
     ``config`` is the cluster YAML or the RayCluster. On the head node it defaults to the file that the autoscaler
-    reads. ``python`` is an interpreter with Ray, by default that of the ``ray`` command. Raises InputError.
+    reads. ``python`` is an interpreter with Ray, by default that of the ``ray`` command.
+    With ``anonymize``, names are replaced consistently. Raises InputError.
     """
     if not _ADDRESS.fullmatch(address):
         raise UsageError(f"{shorten(address)!r} is not an address of the GCS: give HOST:PORT (usually 6379) or auto")
@@ -71,6 +79,8 @@ def snapshot_ray(
         content |= {"autoscales": cluster.autoscales, "cluster": _cluster_yaml(cluster)}
     content |= {key: found[key] for key in ("status", "placement_groups", "actors") if key in found}
     taken = RaySnapshot(content, source)
+    if anonymize:
+        taken = taken.anonymized()
     if output is not None:
         write_text(Path(output), taken.lines(), OutputKind.SNAPSHOT)
     return taken

@@ -32,8 +32,8 @@ _SELECTORS: Final = only(cel=only(expression=Scalar(lambda text, names: without_
 # Once all selectors are known, `drop_unread_attributes` drops the values of some attributes.
 _DEVICE: Final = only(
     name=NAME,
-    attributes=Map(VALUE, only("string int bool version")),
-    capacity=Map(VALUE, only("value")),
+    attributes=Map(KEY, only("string int bool version")),
+    capacity=Map(KEY, only("value")),
     **each_of("taints consumesCounters allowMultipleAllocations bindingConditions", PRESENCE),
 )
 _REQUEST: Final = only(

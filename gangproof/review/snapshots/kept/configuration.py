@@ -154,7 +154,7 @@ KUBE_SCHEDULER: Final = fields(
 def _framework(text: str, names: Names) -> str:
     """An external framework is written as Kind.version.group."""
     parts = text.split(".", 2)
-    return ".".join([*parts[:2], *map(names.group, parts[2:])])
+    return ".".join([*map(names.constant, parts[:2]), *map(names.group, parts[2:])])
 
 
 KUEUE: Final = fields(

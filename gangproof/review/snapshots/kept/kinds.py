@@ -22,6 +22,8 @@ from gangproof.review.snapshots.rules import (
     Map,
     Names,
     Rule,
+    Scalar,
+    Selected,
     Struct,
     each_of,
     fields,
@@ -34,7 +36,8 @@ _LABELLED: Final = _HEADER.plus(metadata=METADATA)
 _OTHER: Final = _LABELLED.plus(spec=fields())
 _PRIORITY_CLASS: Final = _HEADER.plus("value globalDefault preemptionPolicy")
 _RELEASE_LABELS: Final = only(**{"app.kubernetes.io/name": NAME, "app.kubernetes.io/version": TAG})
-_COMPONENT: Final = fields(podSets=fields("replicas path"), template=_OTHER)
+_PATH: Final = Scalar(lambda text, names: re.sub(r"[^.\[\]]+", lambda key: names.field(key[0]), text))
+_COMPONENT: Final = fields(podSets=fields("replicas", path=_PATH), template=_OTHER)
 
 
 _NEW_NODE: Final = only(
@@ -67,7 +70,8 @@ def _along(paths: list[list[str]], base: Struct) -> Rule:
     if [] in paths:
         return base.plus(**TEMPLATE.members)
     below = {key: [path[1:] for path in paths if path[0] == key] for key, *_ in paths}
-    return base.plus(**{key: _along(rest, only()) for key, rest in below.items()})
+    members = {**base.members, **{key: _along(rest, only()) for key, rest in below.items()}}
+    return Selected(members.get, rename=lambda key, names: names.field(key))
 
 
 KINDS: Final[dict[tuple[str, str], Struct]] = {

@@ -11,9 +11,9 @@ A *snapshot* is a copy of a cluster's objects with only the fields that an analy
 without its value, so that the analysis can warn that it ignores it. ``only`` drops the other keys instead. ``plus``
 adds keys to a rule, and the rule of a list applies to each element.
 
-``VALUE`` keeps a scalar as it is, and ``PRESENCE`` only whether a value is set. ``NAME``, ``KEY`` and the like keep a
-text that ``--anonymize`` replaces. ``AMOUNTS`` maps resources to quantities. ``in_json`` applies a rule to the JSON
-within a text, and ``Selected`` asks a function for the rule of each key.
+``VALUE`` keeps a scalar, and ``PRESENCE`` only whether a value is set. ``NAME``, ``KEY`` and the like keep a text too,
+and say how ``--anonymize`` replaces it. ``AMOUNTS`` maps resources to quantities. ``in_json`` applies a rule to the
+JSON within a text, and ``Selected`` asks a function for the rule of each key.
 """
 
 from __future__ import annotations
@@ -59,8 +59,12 @@ def _ignoring_case(rule: Struct) -> Rule:
 
 def _policy_parameters(text: str, names: Names) -> str:
     """Rename the parts that YuniKorn skips, such as the second in ``gangSchedulingStyle=Hard owner=alice``."""
-    parts = re.split(r"(\s+)", text)
-    return "".join(part if part.partition("=")[0] in POLICY_PARAMETERS else names.name(part) for part in parts)
+
+    def rename(part: re.Match[str]) -> str:
+        key, sign, value = part[0].partition("=")
+        return key + sign + names.constant(value) if key in POLICY_PARAMETERS else names.name(part[0])
+
+    return re.sub(r"\S+", rename, text)
 
 
 def _label_pairs(text: str, names: Names) -> str:
@@ -120,7 +124,12 @@ def _annotation(key: str) -> Rule | None:
     return _ANNOTATIONS.get(key, PRESENCE if is_caveat else None)
 
 
-ANNOTATIONS: Final = Selected(_annotation)
+def annotation_key(key: str, names: Names) -> str:
+    """Rename an annotation that is kept for the beginning of its key. The others are listed exactly."""
+    return key if key in _ANNOTATIONS or key in UNMODELLED_ANNOTATIONS else names.key(key)
+
+
+ANNOTATIONS: Final = Selected(_annotation, annotation_key)
 UNLABELLED_METADATA: Final = only(
     "resourceVersion generation creationTimestamp deletionTimestamp deletionGracePeriodSeconds",
     **each_of("name generateName uid", NAME),

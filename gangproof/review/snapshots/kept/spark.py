@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from gangproof.review.snapshots.kept.metadata import ANNOTATIONS
+from gangproof.review.snapshots.kept.metadata import ANNOTATIONS, annotation_key
 from gangproof.review.snapshots.kept.placement import LABELS
 from gangproof.review.snapshots.kept.pods import CONTAINER, POD_SPEC, TEMPLATE, VOLUME
 from gangproof.review.snapshots.rules import (
@@ -39,6 +39,7 @@ _SIZE_SETTING: Final = re.compile(
     re.VERBOSE,
 )
 _GPU_VENDOR_SETTING: Final = re.compile(r"spark\.(driver|executor)\.resource\.gpu\.vendor")
+_TEMPLATE_FILES: Final = (".podTemplateFile", ".podGroupTemplateFile")
 _SCHEDULER_SETTING: Final = re.compile(r"spark\.kubernetes\.(driver\.|executor\.)?scheduler\.name")
 _METADATA_SETTING: Final = re.compile(
     r"(?P<prefix>spark\.kubernetes\.(driver\.|executor\.)?(?P<kind>label|annotation|node\.selector)\.)(?P<key>.+)"
@@ -58,7 +59,7 @@ def _rule_of_setting(key: str) -> Rule | None:
         return mapping.member(match["key"])
     if _SCHEDULER_SETTING.fullmatch(key):
         return SCHEDULER
-    if key.endswith((".podTemplateFile", ".podGroupTemplateFile")):
+    if key.endswith(_TEMPLATE_FILES):
         return PRESENCE
     if _GPU_VENDOR_SETTING.fullmatch(key):
         return Scalar(_gpu_vendor)
@@ -71,8 +72,11 @@ def _rename_setting(key: str, names: Names) -> str:
     """Some keys contain the name of a volume or the key of a label, which must change as they do elsewhere."""
     if match := _VOLUME_SETTING.fullmatch(key):
         return f"{match['prefix']}{names.name(match['volume'])}.options.{match['option']}"
-    if (match := _METADATA_SETTING.fullmatch(key)) and match["kind"] != "annotation":
-        return match["prefix"] + names.key(match["key"])
+    if match := _METADATA_SETTING.fullmatch(key):
+        own = match["key"]
+        return match["prefix"] + (annotation_key(own, names) if match["kind"] == "annotation" else names.key(own))
+    if key.endswith(_TEMPLATE_FILES):
+        return ".".join(map(names.constant, key.split(".")))
     return key
 
 
