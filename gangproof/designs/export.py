@@ -94,13 +94,14 @@ def export(
 
 
 @shows_progress()
-def state_graph(machine: Spec, max_states: int = MAX_STATES) -> MultiDiGraph:
+def state_graph(machine: Spec, max_states: int = MAX_STATES, **parameters: object) -> MultiDiGraph:
     """Return all reachable states and the steps between them, for networkx. States are numbered breadth-first.
 
     Nodes have ``state``, ``raw``, ``distance``, ``initial``, ``end`` and ``terminal``. Edges are keyed by their call,
-    and have ``action`` and ``arguments``.
+    and have ``action`` and ``arguments``. A ``state`` is a dictionary from the name of each cell to its value, as in
+    ``{"phase[job1]": "RUNNING", "held[job1, node2]": 1, "is_open": True}``. ``parameters`` go to the spec.
     """
-    return graph.state_graph(specs.machine(machine), max_states)
+    return graph.state_graph(specs.machine(machine, **parameters), max_states)
 
 
 def _title(spec: Spec, built: Machine) -> tuple[str, str]:

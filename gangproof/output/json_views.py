@@ -114,6 +114,8 @@ def plain(value: object) -> Any:
             key if type(key) is str else plain(key): item if type(item) in _SCALARS else plain(item)
             for key, item in value.items()
         }
+    if isinstance(value, int):
+        return int(value)
     if isinstance(value, Rational):
         return round(float(value), 6)
     if is_dataclass(value):

@@ -31,7 +31,7 @@ from model.language.printing.helpers import HelperWording
 from model.language.terms.walking import walk
 from model.results.trace import in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
-from model.results.wording import typed
+from model.results.wording import NumberedMember, assignment
 
 _STATEMENTS = ("property", "terminal", "constant")
 
@@ -247,7 +247,7 @@ def _has_same_properties(found: Difference) -> bool:
 
 def is_size(value: object) -> bool:
     """Return whether the value of a parameter is a number or a list of numbers, and so no switch."""
-    return isinstance(value, int | tuple | list) and not isinstance(value, bool)
+    return isinstance(value, int | tuple | list) and not isinstance(value, bool | NumberedMember)
 
 
 def why_to_end(seconds: float, time_limit: float | None, stop: Callable[[], bool] | None) -> str | None:
@@ -302,9 +302,14 @@ def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, 
 
 
 def warnings_of_both(old: Verdict, new: Verdict) -> list[str]:
-    """Return each warning once. A slip that only the old spec has cannot hide a fault of the new one."""
-    of_old = [text if text in new.warnings else Note(text) for text in old.warnings]
+    """Return each warning once. One that only the old spec has says so, and cannot hide a fault of the new one."""
+    of_old = [text if text in new.warnings else _about_the_old_spec(text) for text in old.warnings]
     return list(dict.fromkeys([*of_old, *new.warnings]))
+
+
+def _about_the_old_spec(warning: str) -> Note:
+    """The remark comes last, because reports for CI take the file and the line from the beginning."""
+    return Note(f"{warning} (This is about the old spec.)")
 
 
 def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:
@@ -313,5 +318,5 @@ def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:
     if base is not None and base.name == old.name:
         for name, value in base.parameters.items():
             if old.parameters.get(name, value) != value:
-                before = f"{name}={typed(old.parameters[name])}"
-                yield f"the new spec varies {old.name} with {name}={typed(value)}, but the old one has {before}"
+                before = assignment(name, old.parameters[name])
+                yield f"the new spec varies {old.name} with {assignment(name, value)}, but the old one has {before}"

@@ -7,11 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from model.language import Lookup, Machine
-from model.language.terms.definitions import expressions_of
+from model.language import Machine
 from model.language.terms.open_values import is_open, term_of, unrecorded
 from model.language.terms.variables import Table
-from model.language.terms.walking import walk
 
 
 def changed_constants(old: Machine, new: Machine) -> set[str]:
@@ -23,12 +21,6 @@ def changed_constants(old: Machine, new: Machine) -> set[str]:
         if any(before.get(position, entry) != entry for position, entry in _entries(table).items()):
             changed.add(table.name)
     return changed
-
-
-def constants_of_actions(machine: Machine) -> set[str]:
-    """The constants that some guard or write reads."""
-    roots = (root for action in machine.actions for root in (action.guard, *expressions_of(action.updates)))
-    return {expr.table.name for root in roots for expr in walk(root) if isinstance(expr, Lookup)}
 
 
 def _entries(table: Table[Any]) -> dict[tuple[int, ...], object]:

@@ -9,16 +9,15 @@ The entries of the constants that a statement reads are part of it.
 from __future__ import annotations
 
 import enum
-import inspect
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from gangproof.runtime.deadline import OutOfTime
-from gangproof.runtime.signatures import signature_of
-from model.difference.constants import changed_constants, constants_of_actions
+from model.difference.constants import changed_constants
 from model.difference.declarations import redefined_properties
-from model.language import Machine
+from model.difference.spec_calls import calls_of
+from model.language import Machine, Variation
 from model.language.terms.parameters import converted_arguments, spelled
 
 
@@ -43,11 +42,8 @@ def restatement_of(old: Machine, new: Machine) -> Restatement:
     if not redefined and not (constants and redefined_properties(old, new, constants)):
         return Restatement(standard=old)
     standard = _at_values_of(new, old)
-    if standard is not None and old.sized_by is not None and new.sized_by is not None:
+    if standard is not None:
         constants = changed_constants(standard, new)
-    else:
-        # A parameter that we do not know may explain a constant of the scheduler, such as the capacity of a node.
-        constants -= constants_of_actions(new)
     doubtful = redefined_properties(standard or old, new, constants)
     return Restatement(
         standard=standard,
@@ -66,32 +62,23 @@ def _other_values(old: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, A
     return {name: new[name] for name, value in old.items() if new.get(name, value) != value}
 
 
-def _values_of(machine: Machine) -> Mapping[str, Any]:
-    """A machine from a direct call of a bundled spec has no ``parameters``, but it knows that call."""
-    if machine.parameters or machine.sized_by is None:
-        return machine.parameters
-    return {name: parameter.default for name, parameter in signature_of(machine.sized_by).parameters.items()}
-
-
 def _at_values_of(new: Machine, old: Machine) -> Machine | None:
     """Return the old spec with the values that ``new`` has, or None if it cannot be built so."""
-    differing = _other_values(_values_of(old), _values_of(new))
+    before, after = calls_of(old, new)
+    differing = _other_values(before.values, after.values)
     if not differing:
         return old
-    if old.sized_by is None or new.sized_by is None:
-        return None
-    function, own, given = old.sized_by.func, old.sized_by.keywords, new.sized_by.keywords
-    again = _built(function, own)
+    is_same_function = before.code == after.code
+    if before.function is None or after.function is None:
+        is_unedited = not isinstance(old, Variation) and not isinstance(new, Variation)
+        return new if is_same_function and is_unedited else None
+    again = _built(before.function, before.keywords)
     if again is None or redefined_properties(old, again):  # the machine was edited after its function had returned
         return None
-    if _source_of(function) == _source_of(new.sized_by.func):
-        return _built(function, {**differing, **given})  # equal code may have other defaults
-    return _built(function, {**own, **{name: given.get(name, value) for name, value in differing.items()}})
-
-
-def _source_of(function: Callable[..., Machine]) -> object:
-    """Each load of a file makes new functions, with equal code."""
-    return getattr(inspect.unwrap(function), "__code__", function)
+    if is_same_function:
+        return _built(before.function, {**differing, **after.keywords})  # equal code may have other defaults
+    other_values = {name: after.keywords.get(name, value) for name, value in differing.items()}
+    return _built(before.function, {**before.keywords, **other_values})
 
 
 def _built(function: Callable[..., Machine], values: Mapping[str, Any]) -> Machine | None:

@@ -206,7 +206,7 @@ def _shortest(inclusions: Sequence[Inclusion]) -> Inclusion:
 
 def _warnings(parts: Sequence[Difference], old: Verdict, new: Verdict, *, has_no_effect: bool) -> tuple[str, ...]:
     """Only the merged verdicts say which when blocks no set enters."""
-    of_one_set = {text for part in parts for text in part.old.warnings + part.new.warnings}
+    of_one_set = {text for part in parts for text in warnings_of_both(part.old, part.new)}
     if not has_no_effect:
         of_one_set.add(NO_EFFECT)
     others = (text for part in parts for text in part.warnings if text not in of_one_set)

@@ -2,10 +2,24 @@
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 MAX_NAMES: Final = 3
+
+
+class NumberedMember(int):
+    """An enum parameter whose value is a number. Stored files have that number, and people see the ``word``."""
+
+    word: str
+
+    @classmethod
+    def of(cls, member: enum.Enum) -> NumberedMember:
+        """Return the number of ``member``, with its name as it is typed."""
+        number = cls(member.value)
+        number.word = member.name.lower()
+        return number
 
 
 def typed(value: object) -> str:
@@ -17,8 +31,16 @@ def typed(value: object) -> str:
 
 def assignment(name: str, value: object) -> str:
     """``NAME=VALUE`` for people."""
-    word = typed(value).replace(", ", ",")  # a shell would split a nested tuple; certificates store it with spaces
+    word = typed(_with_words(value)).replace(
+        ", ", ","
+    )  # a shell would split a nested tuple; certificates store it with spaces
     return f"{name}={word}"
+
+
+def _with_words(value: object) -> object:
+    if isinstance(value, list | tuple):
+        return [item.word if isinstance(item, NumberedMember) else item for item in value]
+    return value.word if isinstance(value, NumberedMember) else value
 
 
 def format_values(values: Mapping[str, Any]) -> str:

@@ -23,6 +23,7 @@ from model.language import Machine, SpecError, Variation
 from model.language.python.errors import explained
 from model.language.terms.parameters import note_call
 from model.language.variations.variation import UNNAMED
+from model.results.wording import NumberedMember
 from specs._support.editions import EDITION, of_edition
 from specs._support.forwarding import (
     advice_on_missing_size,
@@ -88,7 +89,8 @@ def _has_its_default(machine: Machine, name: str) -> bool:
     """
     value = machine.parameters.get(name)
     items = value if type(value) is list else [value]
-    is_plain = all(type(item) in (int, bool, str) for item in items)  # comparing an open number would split its range
+    # Comparing an open number would split its range.
+    is_plain = all(type(item) in (int, bool, str, NumberedMember) for item in items)
     return is_plain and value == machine.defaults.get(name)
 
 

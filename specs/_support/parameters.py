@@ -18,6 +18,7 @@ from model.language.terms.open_values import Open, is_open
 from model.language.terms.parameters import converted, hints_of, item_kinds_of, kinds_of, spelled
 from model.language.terms.sizes import Size, number_of, within
 from model.parameters.ranges.between import Range, as_range, is_range
+from model.results.wording import NumberedMember
 from specs._support.editions import ByEdition, default_edition
 
 
@@ -137,7 +138,7 @@ def shown(value: Any) -> Any:
     if is_open(value):
         return value
     if isinstance(value, enum.Enum):
-        return value.value
+        return NumberedMember.of(value) if type(value.value) is int else value.value
     return [shown(v) for v in value] if isinstance(value, tuple) else value
 
 

@@ -1,14 +1,15 @@
 """The short search of the declared scopes that `diff` makes if it is given no sizes.
 
 A limit that never binds at the default sizes can be dropped without breaking anything there. So each scope gets a short
-search for violations, which may skip it or cut it short. A scope is a *suspect* if it would change the answer:
+search for violations. A scope is a *suspect* if it would change the answer:
 
 - Only the new spec seems to violate a property there, or to hide a deadlock.
 - The new spec violates a property there that has healed at the default sizes.
-- Both specs violate a property there, and it is or may be worse. Only small scopes get the comparison for that.
+- Both specs violate a property there, and it is or may be worse.
 
-A plain diff of each suspect then decides, and counts as with ``--scopes``. The budgets are in the units of
-`SearchCost`, not of the clock.
+A plain diff of each suspect then decides, and counts as with ``--scopes``. A scope that is too large for the short
+search stays *unsettled*, and needs a plain diff too, unless the answer is red by then. The budgets are in the units
+of `SearchCost`, not of the clock.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from typing import Final
 from gangproof.designs.diff.sides import Side, declared_scopes, machines_of
 from gangproof.runtime.errors import UserError
 from model.difference import Difference, difference
+from model.difference.declarations import edits_between
 from model.difference.property_change import Trend
 from model.difference.restating import former, with_old_statements
 from model.explore import Exploration
@@ -45,6 +47,11 @@ _STATES_PER_UNIT: Final = 200_000
 """`SearchCost` leaves out the work for liveness and for each depth, which dominates in a small machine."""
 
 
+def _are_edited(old: Machine, new: Machine) -> bool:
+    """Return whether the machines are declared differently. If not, no search can find a difference."""
+    return next(edits_between(old, new), None) is not None
+
+
 @dataclass(frozen=True, kw_only=True)
 class _Searched:
     """What the short search of one machine has found, and the ``work`` that it took."""
@@ -67,6 +74,8 @@ class ScopeSearch:
     max_states: int | None
     max_memory: int | None
     stop: Callable[[], bool]
+    unsettled: list[Scope] = field(default_factory=list)
+    """After `suspects`, the other scopes in which the specs differ, and which a budget has left open."""
     _work_left: float = _BUDGET
     _work_left_to_compare: float = _BUDGET_TO_COMPARE
     _settled: set[str] = field(default_factory=set)
@@ -79,11 +88,12 @@ class ScopeSearch:
         self._settled = {change.name for change in self.found.left_out}
         suspects = []
         for scope in filter(self._can_set, declared_scopes(*self.found.machines)):
-            if self._work_left <= 0 or self.stop():
-                break
             try:
-                if self._is_suspect(scope):
+                is_suspect = None if self._work_left <= 0 or self.stop() else self._is_suspect(scope)
+                if is_suspect:
                     suspects.append(scope)
+                elif is_suspect is None and _are_edited(*machines_of(self.sides, scope)):
+                    self.unsettled.append(scope)
             except UnreadParameter:
                 raise
             except UserError:  # a variation need not work at every size
@@ -97,8 +107,8 @@ class ScopeSearch:
         is_old_ready = old.instance is not None and inherited.intersection(scope.parameters) <= set(old.accepts)
         return is_old_ready and scope.parameters.keys() <= set(new.accepts)
 
-    def _is_suspect(self, scope: Scope) -> bool:
-        """Building takes as long as searching, so the old machine is built only if it is needed."""
+    def _is_suspect(self, scope: Scope) -> bool | None:
+        """None if a budget leaves that open. The old machine is built only if it is needed, because that is slow."""
         restated = {
             former(change.name): change.name for change in self.found.properties if change.old_statement is not None
         }
@@ -108,31 +118,33 @@ class ScopeSearch:
         else:
             new = self.sides[-1].build(scope)
         if SearchCost(new).to_compile > self._work_left:
-            return False
+            return None
         after = self._search(new, _NEW_SEARCH)
         violated = {restated.get(name, name) for name in after.violated} - self._settled
         may_hide_a_deadlock = after.may_hide_a_deadlock and DEADLOCK_FREE not in self._settled
         if not violated and not may_hide_a_deadlock:
-            return False
+            return False if after.is_complete else None
 
         old = self.sides[0].build(scope) if len(self.sides) == 2 else machines_of(self.sides, scope)[0]
         before = self._search(old, _OLD_SEARCH)
         if self.stop():
-            return False
+            return None
         faults = violated.difference(before.violated)
         if may_hide_a_deadlock and not before.may_hide_a_deadlock:
             faults.add(DEADLOCK_FREE)
-        if violated and not faults and before.is_complete and after.is_complete:
-            faults = violated & self._worse_in(scope, work=_SEARCHES_TO_COMPARE * after.work)
+        work = _SEARCHES_TO_COMPARE * after.work
+        is_settled = before.is_complete and after.is_complete and (not violated or work <= self._work_left_to_compare)
+        if violated and not faults and is_settled:
+            faults = violated & self._worse_in(scope, work)
         unhealed = violated.intersection(self.found.healed) - self._unhealed
         self._settled |= faults
         self._unhealed |= unhealed
-        return bool(faults or unhealed)
+        if faults or unhealed:
+            return True
+        return False if is_settled else None
 
     def _worse_in(self, scope: Scope, work: float) -> set[str]:
-        """Return the properties that a plain diff finds worse or perhaps worse, or none if its ``work`` is too much."""
-        if work > self._work_left_to_compare:
-            return set()
+        """Return the properties that a plain diff finds worse or perhaps worse. It takes about this ``work``."""
         self._work_left_to_compare -= work + 2 * cost_to_build(self.found.machines[1])
         old, new = machines_of(self.sides, scope)
         found = difference(old, new, max_states=self.max_states, max_memory=self.max_memory, stop=self.stop)

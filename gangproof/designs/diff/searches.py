@@ -18,18 +18,20 @@ from model.difference import Change, Difference, PropertyChange, difference
 from model.difference.comparing import is_size, why_to_end
 from model.difference.observing import RefinementMapping
 from model.difference.result import BrokenScope
-from model.difference.scopes import difference_in_scopes
+from model.difference.scopes import difference_in_scopes, uncompared
 from model.difference.tally import summary_of
 from model.explore import Progress
 from model.language import Machine
-from model.language.terms.components import DEFAULT_SCOPE
+from model.language.terms.components import DEFAULT_SCOPE, Scope
 from model.parameters.budget import Budget
 from model.results.drawn import Draws
 from model.results.verdict import Outcome
 from specs._support.assuming import assuming, is_excluded, nearest_included
 
 _MAX_STATES_IN_A_SUSPECT: Final = 2_000_000
-"""Nobody has asked for such a scope, so it must take seconds. With more states, its violation gives UNKNOWN."""
+"""Nobody has asked for such a scope, so it must take seconds. With more states, the answer is UNKNOWN."""
+_MAX_WORK_TO_COMPILE: Final = 30.0
+"""The same for its size, in the units of `SearchCost`. Compiling cannot be interrupted."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -115,7 +117,7 @@ def diff_search_for(
 
 
 class _OneSet(DiffSearch):
-    """Compares two machines. At the default sizes, a green answer gets a short search of the declared scopes."""
+    """Compares two machines. At the default sizes, a green answer must hold in the declared scopes too."""
 
     def __init__(self, sides: list[Side], options: DiffOptions, given: Collection[str]) -> None:
         super().__init__(sides, options)
@@ -132,16 +134,29 @@ class _OneSet(DiffSearch):
         def must_end() -> bool:
             return why_to_end(time.perf_counter() - started, options.time_limit, options.stop) is not None
 
-        suspects = ScopeSearch(self._sides, found, options.max_states, options.max_memory, must_end).suspects()
-        if not suspects:
-            return found
+        search = ScopeSearch(self._sides, found, options.max_states, options.max_memory, must_end)
         parts = [at_defaults.in_scope(DEFAULT_SCOPE)]
-        limits: dict[str, Any] = options.limits | {"max_states": options.max_states or _MAX_STATES_IN_A_SUSPECT}
-        for scope in suspects:
-            part = difference(*machines_of(self._sides, scope), time_spent=time.perf_counter() - started, **limits)
-            parts.append(part.in_scope(scope))
+        parts += [self._in_scope(scope, time.perf_counter() - started) for scope in search.suspects()]
+        for scope in search.unsettled:
+            if any(options.selected(part).outcome is Outcome.VIOLATED for part in parts):
+                break
+            parts.append(self._in_scope(scope, time.perf_counter() - started))
+        if len(parts) == 1:
+            return found
         found = options.selected(summary_of(parts))
         return replace(found, broken_scopes=tuple(self._broken(found)))
+
+    def _in_scope(self, scope: Scope, time_spent: float) -> Difference:
+        from model.parameters.cost import SearchCost
+
+        options, (old, new) = self._options, machines_of(self._sides, scope)
+        why = why_to_end(time_spent, options.time_limit, options.stop)
+        if why is None and SearchCost(new).to_compile > _MAX_WORK_TO_COMPILE:
+            why = "the spec is too large"
+        if why is not None:
+            return uncompared(old, new, why, is_refinement=False).in_scope(scope)
+        limits: dict[str, Any] = options.limits | {"max_states": options.max_states or _MAX_STATES_IN_A_SUSPECT}
+        return difference(old, new, time_spent=time_spent, **limits).in_scope(scope)
 
     def _broken(self, found: Difference) -> Iterator[BrokenScope]:
         for part in found.scopes[1:]:

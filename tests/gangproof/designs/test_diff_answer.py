@@ -1,5 +1,6 @@
 """The answer of `diff` tells a repair from its revert, and names its cost, in every format."""
 
+import enum
 import html
 import re
 
@@ -8,7 +9,7 @@ import pytest
 import gangproof
 from gangproof.commands.ci.cases import Status
 from gangproof.commands.ci.suites import of_diff
-from model.language import when
+from model.language import Machine, Sort, count_, in_order, local, when
 from tests.helpers.specs import max_apps, spark_queue
 
 
@@ -79,3 +80,55 @@ def test_json_has_the_trend_the_runs_and_the_figures():
     calls = [[step["action"] for step in change[key][1:]] for key in ("trace", "no_longer_fails")]
     assert (change["trend"], calls) == ("worse", [["enqueue", "enqueue"], ["enqueue", "bind_driver", "enqueue"]])
     assert answer["most_calls"]["finish"] == {"old": 2, "new": 2}
+
+
+class Job(Sort):
+    pass
+
+
+class Gate(enum.Enum):
+    OPEN = enum.auto()
+    SNAPSHOT = enum.auto()
+
+
+def cycle(gate: Gate = Gate.SNAPSHOT):
+    """A cycle admits every job, or only those that fit what was free when it began."""
+    m = Machine("cycle")
+    m.sort(Job, 2, ordered=True)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    def used():
+        return count_(runs[j] for j in Job)
+
+    @m.action
+    def admit():
+        room, taken = 1 - used(), local(0)
+        need = local(1)
+        for j in in_order(Job, where=lambda j: ~runs[j]):
+            with when(taken < (2 if gate is Gate.OPEN else room)):
+                runs[j] = True
+                taken.next += 1
+            if gate is Gate.OPEN:
+                with when(need > 2):
+                    taken.next += 1
+
+    @m.always
+    def quota_holds():
+        return used() <= 1
+
+    return m
+
+
+@pytest.mark.extended
+def test_the_answer_says_only_what_is_true_of_each_side():
+    found = gangproof.diff(cycle, old_parameters={"gate": "open"})
+    assert [(edit.kind, edit.name) for edit in found.edits] == [("action", "admit")]
+    assert "cycle gate=open" in str(found)
+    assert repr(gangproof.to_json(found)["old"]["parameters"]) == "{'gate': 1}"
+    (never_entered,) = (text for text in found.warnings if "never entered" in text)
+    assert "old spec" in never_entered
+
+
+def test_a_state_graph_takes_parameters():
+    graph = gangproof.state_graph(cycle, gate="open")
+    assert {"runs[job1]": True, "runs[job2]": True} in [state for _, state in graph.nodes(data="state")]

@@ -90,7 +90,7 @@ def test_another_default_does_not_hide_a_raised_constant(spec):
 
 
 def pool_of(path):
-    """The function, for a direct call, whose values gangproof does not know."""
+    """The function, for a direct call, which the loader does not record."""
     return gangproof.machine(path).sized_by.func
 
 
@@ -102,6 +102,18 @@ def test_direct_calls_with_other_values_break_nothing(spec):
 def test_direct_calls_do_not_hide_a_constant_that_only_properties_read(spec):
     old, new = pool_of(spec("old")), pool_of(spec("new", limit="quota + 1", admitted="quota + 1"))
     assert gangproof.diff(old(), new()).broke == ("limit_is_kept",)
+
+
+def test_direct_calls_do_not_hide_a_constant_that_an_action_reads_too(spec):
+    old, new = pool_of(spec("old", admitted="limit[j]")), pool_of(spec("new", limit="quota + 1", admitted="limit[j]"))
+    assert gangproof.diff(old(), new()).broke == ("limit_is_kept",)
+    assert gangproof.diff(old(quota=2), new(jobs=3, quota=2)).broke == ("limit_is_kept",)
+
+
+def test_direct_calls_with_another_number_in_a_property_break_nothing(spec):
+    old, new = pool_of(spec("old", promised="quota")), pool_of(spec("new", promised="quota", admitted="limit[j]"))
+    assert gangproof.diff(old(quota=1), old(quota=2)).outcome is Outcome.HOLDS
+    assert gangproof.diff(old(quota=1), new(quota=2)).outcome is Outcome.HOLDS
 
 
 @pytest.mark.extended

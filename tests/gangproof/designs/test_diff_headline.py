@@ -76,6 +76,18 @@ def test_a_function_gets_a_call_and_a_huge_scope_is_cut_short():
         assert text.count(scope.command) == 1
 
 
+def test_a_scope_that_cannot_be_searched_to_its_end_gives_unknown_unless_nothing_differs_there():
+    def generous(**sizes):
+        """It takes a tenth more than the quota, which is nothing in each small scope."""
+        slots, quota = sizes.get("slots", 2), sizes.get("quota", 2)
+        new = gangproof.vary(pool, **sizes)
+        new.replace_guard("take", "has_slot", lambda: new.state.used < slots + slots // 10)
+        return new.replace_guard("take", "has_quota", lambda: new.state.used < quota + quota // 10)
+
+    assert gangproof.diff(pool, generous, max_states=100).outcome is Outcome.UNKNOWN
+    assert gangproof.diff(pool, pool, max_states=100).outcome is Outcome.HOLDS
+
+
 def test_a_weaker_statement_hides_no_fault_in_a_scope():
     def weakened(**sizes):
         new = no_quota(**sizes)
