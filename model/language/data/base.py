@@ -11,12 +11,15 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from gangproof.runtime.owners import owner_of
 from model.language.python.errors import Location, SpecError, is_language, where
 from model.language.python.origins import Site
 from model.language.terms import walking
+from model.language.terms.attributes import Symbolic
 from model.language.terms.expressions import Const, Expr, Op, Quantified, Read, Symbol, ite
 from model.language.terms.indexing import bound_symbol, element_of
 from model.language.terms.operators import arithmetic, boolean
+from model.language.terms.per_element import refuse_text
 from model.language.terms.sorts import Sort, is_sort
 from model.language.terms.tracing import OPEN, Kind, Recording, Update, recording
 from model.language.terms.types import BOOL, Domain
@@ -63,7 +66,7 @@ class View:
     is_timer: bool = False
 
 
-class ReadOnly:
+class ReadOnly(Symbolic):
     """An object whose attributes a body cannot set, because that would not change the state."""
 
     __slots__ = ()
@@ -96,9 +99,8 @@ class Derived(Handle):
         self.at = where()
 
     def __repr__(self) -> str:
+        refuse_text(self.name)
         return self.name
-
-    __hash__ = object.__hash__
 
     if not TYPE_CHECKING:  # to a type checker such a use stays the mistake that it is
 
@@ -115,6 +117,11 @@ class Derived(Handle):
 
         def __ne__(self, other):
             return NotImplemented if OPEN.recording is None else self._misused("cannot be compared")
+
+        def __hash__(self):
+            if OPEN.recording is not None and owner_of(sys._getframe(1)).is_users:
+                self._misused("cannot be looked up in a set or a dict")
+            return object.__hash__(self)
 
         def __iter__(self):
             self._misused("has no elements while the spec is read")

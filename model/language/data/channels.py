@@ -15,7 +15,7 @@ are equal states: a queue has nothing behind its last message, a bag counts mess
 from __future__ import annotations
 
 import enum
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from model.language.data.bag import Bag
 from model.language.data.base import Derived, Handle, Indices, ReadOnly, at_top, elements_of, in_action
@@ -25,8 +25,10 @@ from model.language.data.store import Store
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Expr
 from model.language.terms.operators import compare
+from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sizes import Opaque
+from model.language.terms.tracing import OPEN
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -39,7 +41,7 @@ class Order(enum.Enum):
     ANY = "any"
 
 
-class Message(ReadOnly):
+class Message(NoPythonValue, ReadOnly):
     """A received message: its fields by name. Fields over a sort are elements, and index variables."""
 
     def __init__(self, channel: str, of: RecordType, fields: dict[str, Any]) -> None:
@@ -48,7 +50,17 @@ class Message(ReadOnly):
         self._fields = fields
 
     def __repr__(self) -> str:
+        refuse_text(f"a message of {self._channel}")
         return f"a message of {self._channel}"
+
+    def __eq__(self, other: object) -> NoReturn:
+        fields = ", ".join(self._fields)
+        raise SpecError(f"{self!r} cannot be compared as a whole; compare one of its fields: {fields}", where())
+
+    def __bool__(self) -> NoReturn:
+        raise SpecError(f"{self!r} is always there, since receive() waits for it; ask has() or is_empty()", where())
+
+    __hash__ = NoPythonValue.__hash__
 
     def __getattr__(self, field: str) -> Any:
         if field.startswith("_"):
@@ -67,7 +79,15 @@ class Channel(NoPythonValue, Handle):
         self._name = store.name + (f"[{', '.join(map(repr, over))}]" if over else "")
 
     def __repr__(self) -> str:
+        refuse_text(self._name)
         return self._name
+
+    def __eq__(self, other: object) -> bool:
+        if OPEN.recording is not None:
+            raise SpecError(f"{self._name} cannot be compared; ask has(), count() or length()", where())
+        return self is other
+
+    __hash__ = NoPythonValue.__hash__
 
     @property
     def lose(self) -> Any:

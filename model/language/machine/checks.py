@@ -104,7 +104,8 @@ def parameters(
 ) -> tuple[Symbol, ...]:
     """One symbol per parameter of an action or, as ``kind`` says, of a property.
 
-    Annotations may name sorts that are local to the spec function.
+    Annotations may name sorts that are local to the spec function. A parameter that has a default and no sort keeps its
+    default. That is how Python binds a loop's variable in a function that the loop defines.
     """
     sorts = {each.__name__: each for each in machine.sorts if each.__name__ not in body.__globals__}
     try:
@@ -112,10 +113,16 @@ def parameters(
     except (NameError, TypeError, SyntaxError) as error:
         raise SpecError(f"{kind} {body.__name__}: {error}", at) from None
     symbols: list[Symbol] = []
+    with_default: str | None = None
     for name, parameter in signature_of(body).parameters.items():
         sort: Any = hints.get(name)
         while isinstance(sort, typing.TypeAliasType):
             sort = sort.__value__
+        if parameter.default is not parameter.empty and not is_sort(sort):
+            with_default = name
+            continue
+        if with_default is not None:
+            raise SpecError(f"{kind} {body.__name__}: parameter {name} must come before {with_default}", at)
         if parameter.kind is parameter.KEYWORD_ONLY:
             raise SpecError(f"{kind} {body.__name__}: parameter {name} must be positional; remove the '*'", at)
         if not is_sort(sort) or parameter.kind is not parameter.POSITIONAL_OR_KEYWORD:

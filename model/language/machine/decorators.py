@@ -131,7 +131,7 @@ def _add_property(machine: Machine, kind: PropertyKind, body: Callable[[], Any],
     function, at = checks.property_function(machine, body)
     name = function.__name__
     machine._note_scope()
-    if signature_of(function).parameters:
+    if any(parameter.default is parameter.empty for parameter in signature_of(function).parameters.values()):
         raise SpecError(f"property {name} takes no parameters; quantify with all_(... for a in App)", at)
     machine._check_code(function)
 

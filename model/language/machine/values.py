@@ -19,6 +19,7 @@ from model.language.python.source import source_of
 from model.language.terms.definitions import define
 from model.language.terms.expressions import Const, Expr, Operand, Symbol, lift
 from model.language.terms.indexing import ComputedElement, DefinedElement, Selection, bound_symbol
+from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import OPEN
@@ -39,6 +40,7 @@ class Cells[I, V](NoPythonValue):
         self._definition = define(name, variable._read(symbols), *symbols)
 
     def __repr__(self) -> str:
+        refuse_text(self._name)
         return self._name
 
     def __getitem__(self, index: I | ComputedElement[I]) -> V:

@@ -4,7 +4,8 @@
 - `dead_code` and `undeclared`: code that no parameter excludes must run.
 - `aliases`: a second name for a variable must not be kept while the variable changes.
 - `working_copies`: a second name through which a variable is written must not be used as a copy.
-- `misread`: Python must mean what the code seems to say.
+- `late_changes`: a Python value must not change after a body has read it.
+- `misread` and `uncalled`: Python must mean what the code seems to say.
 - `python_objects`: ``is None`` must not be applied to an element that depends on the state.
 - `chance`: no random number and no clock may go into the machine.
 - `declaring` and `outside_bodies`: the code that declares a machine must not apply ``is`` to a value of the state.
@@ -223,11 +224,13 @@ class Audit:
         from model.language.slips import (
             chance,
             dead_code,
+            late_changes,
             lost,
             misread,
             outside_bodies,
             python_objects,
             trivial,
+            uncalled,
             undeclared,
         )
         from model.language.slips.names import Names
@@ -244,12 +247,13 @@ class Audit:
         yield from undeclared.findings(self, machine)
         for file in names.files.values():
             for node in file.nodes():
-                for rule in (dead_code.findings, misread.findings, python_objects.findings):
+                for rule in (dead_code.findings, misread.findings, python_objects.findings, uncalled.findings):
                     for place, problem in rule(node, file, self.reached):
                         yield Location(file.source.file, place.lineno), problem
         yield from outside_bodies.findings(machine, names)
         for found in self.wrong_tests.values():
             yield from found.items()
+        yield from late_changes.findings(machine, names)
         yield from chance.findings(self, names)
         yield from lost.findings(self.lost, names)
         yield from trivial.findings(machine, names)

@@ -11,6 +11,7 @@ import gc
 from collections import deque
 from collections.abc import Iterable, Iterator, MappingView
 from types import CodeType, FrameType, FunctionType, GeneratorType, MethodType, ModuleType
+from typing import Any
 
 from gangproof.runtime.owners import Owner, owner_of
 from model.language.data.base import Handle
@@ -37,6 +38,8 @@ def note_aliases(recording: Recording, frame: FrameType) -> None:
     for depth, each in enumerate(frames):
         code, own = each.f_code, dict(each.f_locals)
         for name, value in own.items():
+            if name not in code.co_freevars and _holds_a_local_twice(value):
+                recording.repeated_locals.setdefault(assignment(each, name), name)
             has_twin = sum(other is value for other in own.values()) > 1
             is_outer = name in code.co_freevars
             if (is_outer and not has_twin) or not (variables := list(finder.variables(value))):
@@ -74,6 +77,24 @@ def findings(recording: Recording) -> Iterator[tuple[Location, str]]:
             yield at, f"{problem}; to keep the value that it has here, use let()"
             kept.add(id(variable))
     yield from working_copies.findings(recording, kept)
+    for at, name in recording.repeated_locals.items():
+        problem = f"{name} holds one local variable several times, so a write to one item changes all"
+        yield at, f"{problem}; call local() for each"
+
+
+def _holds_a_local_twice(value: object) -> bool:
+    """Return whether ``value`` is like ``[local(0)] * 2`` or ``dict.fromkeys(Kind, local(0))``."""
+    held = [id(item) for item in _leaves(value) if issubclass(type(item), VariableBase) and item.is_local]
+    return len(set(held)) < len(held)
+
+
+def _leaves(value: Any, limit: int = 4) -> Iterator[Any]:
+    """Yield what nested containers hold. The ``limit`` on their depth ends the search in one that holds itself."""
+    if not issubclass(type(value), list | tuple | dict | deque):
+        yield value
+    elif limit:
+        for item in value.values() if isinstance(value, dict) else value:
+            yield from _leaves(item, limit - 1)
 
 
 def _note(recording: Recording, name: str, variables: Iterable[VariableBase], at: Location) -> None:

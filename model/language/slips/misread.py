@@ -11,6 +11,8 @@ from model.language.python.errors import Location
 from model.language.python.source import Function, nodes_in
 from model.language.slips.dead_code import Findings
 from model.language.slips.names import UNKNOWN, File, quoted
+from model.language.terms.types import EnumType
+from model.language.terms.variables import Scalar
 
 INTROSPECTION = (isinstance, type, hasattr, getattr, callable)
 
@@ -23,7 +25,9 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
         case ast.Assign(targets=[ast.Subscript() | ast.Attribute()], value=ast.UnaryOp(op=ast.UAdd())):
             yield node, "'=+' assigns; to add, write '+='"
         case ast.Assign(targets=[ast.Name() as name], value=value) if _is_never_read(name, value, file):
-            yield node, f"{name.id} is never used, so {quoted(value)} is not part of the spec"
+            yield node, f"{name.id} is never used, so what it holds is not part of the spec"
+        case ast.Assign(targets=[_, _, *_], value=ast.Call(func=function)) if file.is_language(function, "local"):
+            yield node, f"{quoted(node)} gives several names to one variable; call local() for each"
         case ast.Expr(value=value) if _is_outside_bodies(node, file) and _is_condition(value, file):
             yield node, f"{quoted(value)} is outside any action or property, so it is not part of the spec"
         case ast.Compare(left=left, comparators=[right]) if file.is_symbolic(node):
@@ -40,6 +44,8 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
             yield from _unused_elements(node, file)
         case ast.FunctionDef(decorator_list=[ast.Attribute(attr="action")]):
             yield from _unused_parameters(node, file)
+        case ast.Attribute(value=variable, attr="name") if _is_taken_for_a_member(node, file):
+            yield node, f"{quoted(node)} is the name of the variable; compare {ast.unparse(variable)} with a member"
         case ast.Name(ctx=ast.Load()) | ast.Attribute(ctx=ast.Load()):
             yield from _used_up(node, file)
     if isinstance(node, Function | ast.GeneratorExp):
@@ -60,6 +66,14 @@ def _is_python_bool(node: ast.expr, file: File) -> bool:
     return isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not)
 
 
+def _is_taken_for_a_member(name: ast.Attribute, file: File) -> bool:
+    """Return whether the name of a variable that holds an enum is tested or looked up. In a body, that is an error."""
+    variable = file.value(name.value)
+    if not isinstance(variable, Scalar) or not isinstance(variable.type, EnumType):
+        return False
+    return isinstance(file.source.parents[name], ast.Compare | ast.Subscript | ast.Match | ast.Attribute)
+
+
 def _is_condition(node: ast.expr, file: File) -> bool:
     is_call = isinstance(node, ast.Call) and isinstance(node.func, ast.Name)
     return (is_call or isinstance(node, ast.Compare | ast.BinOp | ast.UnaryOp)) and file.is_symbolic(node)
@@ -74,8 +88,31 @@ def _is_outside_bodies(node: ast.AST, file: File) -> bool:
 
 
 def _is_never_read(name: ast.Name, value: ast.expr, file: File) -> bool:
-    is_public = not name.id.startswith("_") and file.owner(name) is not file.source.tree
-    return is_public and not file.uses(name, ast.Load) and _is_outside_bodies(name, file) and _is_condition(value, file)
+    """Return whether ``name`` holds a condition, or collects several, and nothing reads it."""
+    if name.id.startswith("_") or file.owner(name) is file.source.tree:
+        return False
+    held = [value]
+    for use in file.uses(name, ast.Load):
+        method = file.source.parents[use]
+        match method, file.source.parents[method]:
+            case ast.Attribute(attr="append" | "extend" | "insert"), ast.Call(args=arguments):
+                held += arguments
+            case _:
+                return False
+    return _is_outside_bodies(name, file) and any(_has_condition(node, file) for node in held)
+
+
+def _has_condition(node: ast.expr, file: File) -> bool:
+    match node:
+        case ast.List(elts=items) | ast.Tuple(elts=items) | ast.Dict(values=items):
+            return any(_has_condition(item, file) or file.definition(item) is not None for item in items)
+        case ast.ListComp(elt=inner) | ast.DictComp(value=inner) | ast.Lambda(body=inner):
+            return _has_condition(inner, file)
+        case ast.IfExp(body=first, orelse=second):
+            return _has_condition(first, file) or _has_condition(second, file)
+        case ast.Call():  # such as waiting.is_empty()
+            return file.is_symbolic(node)
+    return _is_condition(node, file)
 
 
 def _chain(node: ast.expr, op: type[ast.operator]) -> list[ast.expr]:

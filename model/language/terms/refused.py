@@ -15,6 +15,7 @@ from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode
 from model.language.python.errors import SpecError, precedence_hint, spec_line, user_frame, where
 from model.language.terms import lookups
+from model.language.terms.attributes import Symbolic
 
 _NO_TRUTH = (
     "an expression has no truth value while the spec is read. Instead of if/and/or/not, 'in', 0 < x < k or a filter "
@@ -34,7 +35,7 @@ def _compared_by(frame: FrameType) -> str | None:
     return called[1] if called is not None else None
 
 
-class NoPythonValue:
+class NoPythonValue(Symbolic):
     """Base of objects whose value depends on the state."""
 
     __slots__ = ()

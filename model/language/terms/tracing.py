@@ -179,6 +179,8 @@ class Recording:
     aliases: list[Alias] = field(default_factory=list)
     written_aliases: list[tuple[Alias, bool]] = field(default_factory=list, kw_only=True)
     """The second names that are written, and whether the way in which each is given and used suggests a copy."""
+    repeated_locals: dict[Location, str] = field(default_factory=dict, kw_only=True)
+    """The name of each Python container that holds one local variable twice, by the line that has set it."""
     passed: list[object] = field(default_factory=list, kw_only=True)
     """The arguments of replaced helpers, which count as used."""
     ended: list[Symbol] = field(default_factory=list, kw_only=True)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from gangproof.runtime.owners import owner_of
 from model.language.python.errors import Location, SpecError, where
+from model.language.terms.attributes import Symbolic
 from model.language.terms.expressions import Const, Expr, Ite, Lookup, Op, Operand, Read, Symbol, lift
 from model.language.terms.indexing import ComputedElement, Selection
 from model.language.terms.open_values import OpenRange, is_open
@@ -105,7 +106,7 @@ class _SelectedCell(Expr):
         return f"{self._read.variable.name}[{', '.join(map(repr, self._selection.given))}]"
 
 
-class _NoValue:
+class _NoValue(Symbolic):
     """Base of indexed objects. Using one without an index is an error while a body is open."""
 
     name: str
@@ -158,7 +159,7 @@ class _Next(Read):
         )
 
 
-class VariableBase:
+class VariableBase(Symbolic):
     """A named array of cells over 0 to 3 sorts, each in ``domain`` and with a value in ``initial``.
 
     ``label`` is its display name, such as ``pod.phase`` for a field of a record.
@@ -202,6 +203,7 @@ class VariableBase:
         vars(self)["domain"] = domain
 
     def __repr__(self) -> str:
+        refuse_text(self.name)
         return self.name
 
     if not TYPE_CHECKING:  # a type checker would then let any attribute be set
@@ -281,10 +283,6 @@ class Scalar(VariableBase, Expr):
     def operand(self) -> Expr:
         return self._read(())
 
-    def __repr__(self) -> str:
-        refuse_text(self.name)
-        return self.name
-
     def __iadd__(self, _: Operand) -> NoReturn:
         raise SpecError(f"{self.name} is a variable; write {self.name}.next += ...", where())
 
@@ -329,6 +327,10 @@ class Table[I](_NoValue):
         self.name = name
         self.sorts = sorts
         self.values = values
+
+    def __repr__(self) -> str:
+        refuse_text(self.name)
+        return self.name
 
     def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
         selection = Selection(index)

@@ -25,6 +25,7 @@ from model.language.terms.expressions import (
 )
 from model.language.terms.open_values import BOUNDS, Open, term_of
 from model.language.terms.operators import integer
+from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.types import BOOL
 from model.language.terms.walking import conjunction, disjunction, substitute
@@ -69,6 +70,7 @@ class Share(NoPythonValue):
         self.origin = note_built(self)
 
     def __repr__(self) -> str:
+        refuse_text("a share")
         texts = ", ".join(f"share({each.amount!r}, {each.total!r})" for each in self.ratios)
         text = texts if len(self.ratios) == 1 and not self.ratios[0].symbols else f"dominant({texts})"
         return f"-{text}" if self.is_negated else text

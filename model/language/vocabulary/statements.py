@@ -7,7 +7,7 @@ import itertools
 import sys
 from collections.abc import Sequence
 from types import CodeType, TracebackType
-from typing import Any, overload
+from typing import Any, NoReturn, overload
 
 from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode
@@ -46,6 +46,14 @@ class when:
         self._recording = recording("when()", Kind.ACTION)
         self._condition = boolean(condition, "when()")
         self._recording.unentered[id(self)] = (self, where())
+
+    def __bool__(self) -> NoReturn:
+        raise SpecError(
+            "a when block has no truth value; join its conditions, as in when(a | b) or when(a & b)", where()
+        )
+
+    def __eq__(self, other: object) -> NoReturn:
+        raise SpecError("a when block cannot be compared; put the comparison inside, as in when(a == b)", where())
 
     def __enter__(self) -> None:
         self._recording.unentered.pop(id(self), None)

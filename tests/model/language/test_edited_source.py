@@ -416,7 +416,8 @@ DESIGNS = ("yunikorn", "ray", "volcano", "kubernetes", "predicate_cache")
 def twisted(value):
     """Return another value of the same type. A helper that returns nothing gets a guard instead."""
     if isinstance(value, Expr):
-        return ~value if value.type == BOOL else value + 1 if value.type == INT else value
+        kind = object.__getattribute__(value, "type")  # a body may not ask for it in the usual way
+        return ~value if kind == BOOL else value + 1 if kind == INT else value
     if isinstance(value, enum.Enum):
         return next(member for member in type(value) if member is not value)
     if isinstance(value, int):
