@@ -86,7 +86,7 @@ lab: $(VENV)/.lab
 		$(if $(filter 0,$(shell id -u)),--allow-root) --LabApp.default_url=/lab/tree/notebooks/review_a_proposal.ipynb $(LAB_OPTIONS)
 
 review: $(RUNTIME)
-	$(BIN)/gangproof review examples/spark-gangs -o report.html
+	$(BIN)/gangproof review examples/spark-gangs -o report.html || [ $$? -eq 1 ]  # the example can deadlock
 
 test: $(READY)
 	$(PYTEST) --suite quick
