@@ -32,7 +32,7 @@ myst_heading_anchors = 4
 HERE = Path(__file__).parent
 LINK = re.compile(r"\[(?P<text>[^\]\n]+)\]\((?P<target>[^)\s#:]+)\)")
 SUBPAGES = {
-    "docs/install": ["/examples/*/README"],
+    "docs/install": ["/examples/README", "/examples/*/README"],
     "docs/results/findings": ["/specs/reproducing", "/solver_placement/small_scope/README"],
     "docs/specs/verifying": ["/model/explore/README"],
     "docs/reference/proofs": ["/model/prove/README"],
@@ -42,11 +42,11 @@ SUBPAGES = {
     "docs/placements/simulation": ["/reference/simulation/README"],
     "docs/clusters/snapshot": ["/gangproof/review/snapshots/README"],
     "docs/clusters/fixes": ["/gangproof/review/README"],
-    "docs/reference/designs": ["/specs/*/README"],
+    "docs/reference/designs": ["/specs/README", "/specs/*/README"],
     "docs/reference/schedulers": ["/reference/schedulers/**", "/gangproof/systems/README"],
     "docs/reference/scenarios": ["/reference/scenarios/README"],
     "bench/README": ["live/README"],
-    "ARCHITECTURE": ["/gangproof/analysis/README"],
+    "ARCHITECTURE": ["/model/README", "/reference/README", "/gangproof/analysis/README"],
     "notebooks/README": ["data/README"],
 }
 """Pages that the manual's contents do not list, by the page under which they stand in the navigation."""
