@@ -67,6 +67,9 @@ RULES = frozenset(
 )
 """The features that decide whether a placement is valid. The others are preferences."""
 
+LIMITING = frozenset({Feature.TOPOLOGY, Feature.RESERVED, Feature.USER_LIMITS, Feature.POD_AFFINITY, Feature.SPREAD})
+"""The rules without which a policy has an easier problem."""
+
 
 def features(cluster: Cluster) -> frozenset[Feature]:
     """Return the features that ``cluster`` uses."""

@@ -28,7 +28,6 @@ from reference.cluster_tables.node_table import NodeTable
 from reference.cluster_tables.slurm_demands import Demands
 from reference.cluster_tables.slurm_doubts import Ambiguity, Unmodelled
 from reference.cluster_tables.slurm_fields import (
-    FEATURES_LABEL,
     PER_UNIT,
 )
 from reference.cluster_tables.slurm_pods import NeedsIdleNodes, PodLayouts
@@ -48,6 +47,7 @@ from reference.cluster_tables.slurm_rules import (
 )
 from reference.errors import series
 from reference.manifests.openb import MODEL_LABEL
+from reference.simulation.traces.slurm_features import FEATURES_LABEL
 from reference.simulation.traces.values import count
 
 

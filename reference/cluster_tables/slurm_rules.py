@@ -7,19 +7,18 @@ A node's label holds a list, such as ``partition=gpu,debug``, and affinity can o
 from __future__ import annotations
 
 import functools
-import re
 from collections.abc import Callable, Sequence
 
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources
 from reference.cluster.distinct_nodes import HOSTNAME
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.slurm_fields import (
-    FEATURES_LABEL,
     GRES_PREFIX,
     PARTITION_LABEL,
     is_empty,
 )
 from reference.manifests.openb import MODEL_LABEL
+from reference.simulation.traces.slurm_features import FEATURES_LABEL, has_features, is_plain
 
 
 class NotModelled(Exception):
@@ -52,22 +51,17 @@ class NodeRules:
         gres: frozenset[tuple[str, int]] = frozenset(),
     ) -> Constraints:
         """``types`` are of GPUs, and ``gres`` has the least count of others on each node. Raises NotModelled."""
-        mixes_and_with_or = "|" in features and re.search("[&,]", features)
-        if mixes_and_with_or or re.search(r"[\[\]()*]", features):
+        if not is_plain(features):
             raise NotModelled(f"the features {features}")
         if len(types) > 1:
             raise NotModelled("several types of GPUs")
-        wanted = set(re.split("[|&,]", features.lower()))
 
         def is_in_a_partition(of_node: set[str]) -> bool:
             return not of_node.isdisjoint(partitions.lower().split(","))
 
-        def has_features(of_node: set[str]) -> bool:
-            return bool(wanted & of_node) if "|" in features else wanted <= of_node
-
         terms = [
             self._on_label(PARTITION_LABEL, partitions, is_in_a_partition),
-            self._on_label(FEATURES_LABEL, features, has_features),
+            self._on_label(FEATURES_LABEL, features, functools.partial(has_features, features)),
             # We count the GPUs of a node together, so one with several types cannot serve a request for one of them.
             self._on_label(MODEL_LABEL, min(types, default=""), lambda of_node: types == of_node),
             *(self._with_enough(name, least) for name, least in sorted(gres)),

@@ -2,7 +2,7 @@
 
 A policy is a function from a cluster to a placement, with a list of the features that it supports. No command calls
 that function directly. `Policy.run` first removes the rules that the policy does not support, and reports each as a
-caveat. For example, first fit knows no racks, so it gets the gang without its required topology, and the answer says
+caveat. For example, `fgd` knows no racks, so it gets the gang without its required topology, and the answer says
 that the pods may be in different domains. So a policy can be short, and still no rule is ignored in silence.
 
 A gang is a set of pods that must start together, and ``cluster.applications`` are those that wait. A gang *on hold*,

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
+from typing import ClassVar
 
 from reference.cluster import PODS, Application, Cluster, Constraints, Node, Resources, TaskGroup
+from reference.cluster.features import Feature
 from reference.framework.fragmentation import PodClass, gpu_resource
 from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.gpu_sharing import Fleet, GpuRule, NodeClass, take_devices, typical_pods
@@ -20,6 +22,8 @@ from reference.schedulers.packing.room import Room
 
 class GpuSharingScheduler(HeuristicScheduler):
     """An ``OnlineScheduler`` that takes gangs in order of submission."""
+
+    knows: ClassVar[frozenset[Feature]] = frozenset({Feature.DEVICES})
 
     def __init__(self, cluster: Cluster, rule: GpuRule, *, strict: bool = False) -> None:
         super().__init__(cluster, NodeRule.FIRST_FIT, strict=strict)

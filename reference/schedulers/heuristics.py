@@ -32,13 +32,12 @@ def place(
     order: Order = Order.FIFO,
     *,
     strict: bool = False,
-    scheduler: type[HeuristicScheduler] = HeuristicScheduler,
 ) -> Placement:
     """Place the gangs of ``cluster`` in the given ``order``. Ties go to the earlier submission.
 
-    With ``strict``, the first gang that has to wait blocks all behind it. ``scheduler`` is the class of the packer.
+    With ``strict``, the first gang that has to wait blocks all behind it.
     """
-    packer = scheduler(cluster, rule, order, strict=strict)
+    packer = HeuristicScheduler(cluster, rule, order, strict=strict)
     _add_nodes_and_gangs(packer, cluster)
     # The packer reports a `Bound` for each pod that gets a node, and a `Closed` for each gang that it rejects for good.
     changes = packer.cycle(0)

@@ -166,7 +166,7 @@ def _refuse(cluster: Cluster, workload: Workload, settings: Settings) -> None:
 
 def _placements_alone(cluster: Cluster, jobs: Sequence[Job]) -> tuple[dict[str, _Cells], dict[str, str]]:
     """Return where each job fits if it is the only one, and the reasons of those that a quota rejects."""
-    room, quotas = Room(cluster, keeps_topology=True), Quotas(cluster)
+    room, quotas = Room(cluster), Quotas(cluster)
     for node in cluster.nodes:
         room.add(node)
     known: dict[object, _Cells | None] = {}

@@ -96,7 +96,9 @@ def test_a_queue_cannot_borrow_a_flavor_that_it_does_not_list() -> None:
     assert "needs cpu 3 of flavor a, 1 available" in solve(cluster).placement.pending["default/x"]
     (correction,) = explain_pending(cluster, "x").corrections
     assert correction.steps == ("raise the nominalQuota of cpu in flavor a of queue root.all.q from 1 to 3",)
-    assert any("summed quotas" in each.text for each in compare_policies(cluster, ["kueue", "kubernetes"]).caveats)
+    assert [group.policies for group in compare_policies(cluster, ["kueue", "kubernetes"]).left_out] == [
+        ("kubernetes",)
+    ]
 
 
 def test_an_admitted_workload_holds_quota_for_its_unbound_pods_until_it_is_evicted() -> None:

@@ -14,7 +14,7 @@ from gangproof.inputs.job_table import with_given_table
 from gangproof.inputs.kinds import Nodes
 from gangproof.inputs.loading import Input, load_manifests, policy_name, reading
 from gangproof.placements.allocation.answer import AllocationCurves
-from gangproof.placements.compare.common_rules import with_common_rules
+from gangproof.placements.compare.common_rules import common_question
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.workloads import Shapes, at_most, draw_shapes
 from gangproof.placements.place.api import place
@@ -22,7 +22,6 @@ from gangproof.runtime.arguments import check_limits, names_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster, Effect, Placement
-from reference.cluster.features import RULES
 from reference.framework import PolicyLike, get_policy
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests import LoadResult
@@ -73,14 +72,19 @@ def allocation_curves(
         capacity = sum(node.capacity.amount(gpu) for node in loaded.cluster.nodes)
         if not capacity or not any(app.placeholder_ask.amount(gpu) for app in loaded.cluster.applications):
             raise UsageError("an allocation curve needs nodes with GPUs, and waiting gangs that ask for them")
+    source = loaded.cluster
+    caveats: dict[Caveat, None] = {}
+    is_comparison = len(set(names)) + optimum > 1
+    if is_comparison and names:
+        source, names, of_rules = _with_same_rules(source, names)
+        caveats |= dict.fromkeys(replace(caveat, gang="") for caveat in of_rules)
     curves: dict[str, list[tuple[float, ...]]] = {name: [] for name in names}
     optima = []
-    caveats: dict[Caveat, None] = {}
     for own_seed in range(seed, seed + seeds):
-        drawn = _draw(loaded.cluster, gpu, capacity * demand // 100, random.Random(own_seed))
+        drawn = _draw(source, gpu, capacity * demand // 100, random.Random(own_seed))
         noted: list[Caveat] = []
-        if len(curves) + optimum > 1:
-            drawn, noted = _with_same_rules(drawn, names)
+        if is_comparison:
+            drawn = with_guarantees(drawn)
         asked = list(accumulate(gang.weight for gang in drawn.applications))
         arrived = [bisect.bisect(asked, capacity * percentage // 100) for percentage in range(demand + 1)]
         for name, found in curves.items():
@@ -114,15 +118,12 @@ def _draw(cluster: Cluster, gpu: str, demand: int, chance: random.Random) -> Clu
     return replace(Shapes(cluster, sizes).workload(shape_of), nodes=nodes)
 
 
-def _with_same_rules(cluster: Cluster, policies: Sequence[str]) -> tuple[Cluster, list[Caveat]]:
-    rows, caveats, _ = with_common_rules([Row(name, name, None, cluster) for name in policies], ())
-    rules = {feature.value for feature in RULES}
-    dropped = [
-        replace(caveat, text=f"{caveat.text}. That applies to every row")
-        for caveat in caveats
-        if caveat.subject in rules
-    ]
-    return with_guarantees(rows[0].cluster), dropped
+def _with_same_rules(cluster: Cluster, policies: Sequence[str]) -> tuple[Cluster, list[str], list[Caveat]]:
+    """Return the cluster that all face, the policies that take part, and what is left out."""
+    question = common_question([Row(name, name, None, cluster) for name in policies])
+    texts = [rule.text for rule in question.dropped_rules] + [group.text for group in question.left_out]
+    notes = [Caveat("policy", text, effects=Effect.NONE) for text in texts]
+    return question.rows[0].cluster, [row.policy for row in question.rows], [*question.doubts, *notes]
 
 
 def _allocations(

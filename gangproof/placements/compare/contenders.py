@@ -70,16 +70,18 @@ def configured(row: Row, cluster: Cluster) -> Row:
 def packers_beside(own: Row) -> tuple[list[Row], list[Caveat]]:
     """Return the rows of the default packers beside ``own``, the cluster's own scheduler, and any caveat.
 
-    To be fair, a comparison drops for all rows a placement rule that one of them lacks, such as topology. A packer that
-    nobody asked for must not have that effect. So if any lacks such a rule, all are left out, and the caveat says why.
+    A packer that lacks a rule of the input, such as elastic sizes, would lose for that reason, and not by its packing.
+    Nobody has asked for it, so it is left out, and the caveat says why.
     """
     # fgd, fragmentation gradient descent, packs GPUs, so it takes part only if the nodes have some.
     packers = (*_PACKERS, "fgd") if gpu_resource(own.cluster.nodes) else _PACKERS
     rules_in_input = features(own.cluster) & RULES
     rules_kept = rules_in_input & get_policy(own.policy).supported(own.options)
-    lacking = {rule.value for name in packers for rule in rules_kept - get_policy(name).supported_on(own.cluster)}
-    if lacking:
-        text = f"packers such as best-fit are left out, because they do not support {series(sorted(lacking))}"
-        return [], [Caveat("--policy", text, effects=Effect.NONE)]  # it puts no result in doubt
-    others = [name for name in packers if name != own.policy]
-    return [Row(label=name, policy=name, options=None, cluster=own.cluster) for name in others], []
+    missing = {name: rules_kept - get_policy(name).supported_on(own.cluster) for name in packers if name != own.policy}
+    rows = [Row(label=name, policy=name, options=None, cluster=own.cluster) for name in missing if not missing[name]]
+    lacking = sorted({rule.value for rules in missing.values() for rule in rules})
+    if not lacking:
+        return rows, []
+    example = "fgd" if rows else "best-fit"
+    text = f"packers such as {example} are left out, because they do not support {series(lacking)}"
+    return rows, [Caveat("--policy", text, effects=Effect.NONE)]  # it puts no result in doubt

@@ -132,8 +132,9 @@ _AFTER_MOVES = View(
 COMPARE = View(
     "CompareAnswer",
     """Policies beside the optimum. dropped_rules are ignored or simplified for every policy and for the optimum.
+    left_out has the policies that cannot keep a rule of the input.
     unplaceable has the cause for each gang that is known not to fit beside the running pods, even alone.""",
-    "objectives comparison.witness_note warnings release owners dropped_rules unplaceable",
+    "objectives comparison.witness_note warnings release owners dropped_rules left_out unplaceable",
     VALIDATION_KEY,
     At(_compared_snapshot, SNAPSHOT),
     policies=each(_policies, _POLICY),

@@ -10,7 +10,7 @@ from gangproof.inputs.about import AboutCluster
 from gangproof.output.answer import Json, as_markdown
 from gangproof.output.rows import Row
 from gangproof.placements.compare.answer.document import comparison_document
-from gangproof.placements.compare.dropped_rules import DroppedRule
+from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut
 from gangproof.placements.compare.helpful_setting import SettingTrials
 from gangproof.placements.compare.json import COMPARE
 from gangproof.placements.compare.pod_replay import PodReplay
@@ -27,7 +27,7 @@ from solver_placement.objectives.amount import counted_resource
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """``cluster`` is the question that all answer: the snapshot without the rules that one of them does not support."""
+    """``cluster`` is the question that all answer: the snapshot without any ``dropped_rules``."""
 
     cluster: Cluster = field(repr=False)
     comparison: Comparison = field(repr=False)
@@ -37,6 +37,8 @@ class Compared:
     policies: Mapping[str, Policy] = field(repr=False)
     dropped_rules: tuple[DroppedRule, ...] = field(default=(), kw_only=True)
     """The rules of the input that neither the policies nor the optimum keep."""
+    left_out: tuple[LeftOut, ...] = field(default=(), kw_only=True)
+    """The policies that have no row, because they break a rule of the input that they do not support."""
     clusters: Mapping[str, Cluster] = field(default_factory=dict, kw_only=True, repr=False)
     """By row, ``cluster`` with the policy's own configuration."""
     settings: Mapping[str, SettingTrials] = field(default_factory=dict, kw_only=True)
@@ -88,9 +90,11 @@ class ComparisonReport(Compared, AboutCluster):
 
     @property
     def exit_status(self) -> int:
-        """1 if a placement fails validation, and 3 if an optimum is not proved or is in doubt."""
+        """1 for an invalid placement. 3 if an optimum is unproved or in doubt, or a user's policy is left out."""
         if self.all_refusals:
             return 1
+        if any(group.is_own for group in self.left_out):
+            return 3
         return 0 if not self.doubts and all(policy.standing.proven for policy in self.comparison.policies) else 3
 
     @property

@@ -10,10 +10,9 @@ from functools import partial
 from gangproof.analysis.input_doubts import input_doubts
 from gangproof.analysis.profiles.registry import default_policy, scheduler_of, system_of
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
-from gangproof.placements.compare.common_rules import with_common_rules
+from gangproof.placements.compare.common_rules import common_question
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.decision_order import decision_order
-from gangproof.placements.compare.dropped_rules import dropped_for_all
 from gangproof.placements.compare.helpful_setting import SettingTrials, try_settings
 from gangproof.placements.compare.pod_replay import PodReplay, replay_running_pods
 from gangproof.placements.compare.result import Compared
@@ -56,10 +55,11 @@ def compare_rows(
     seed: int,
     witness: bool,
 ) -> Compared:
-    """Run each row and the solver on the rules that all of them support."""
+    """Run each row and the solver on the same rules. A row that cannot keep those is left out."""
     deadline = time.monotonic() + time_limit - studies.spent_seconds
     inputs = {row.label: row.cluster for row in rows}
-    rows, caveats, dropped_features = with_common_rules(rows, (*objectives, *studies.preferences))
+    question = common_question(rows, (*objectives, *studies.preferences), is_snapshot=True)
+    rows, caveats = question.rows, question.caveats
     cluster = rows[0].cluster
     runners = {row.label: _Runner(row) for row in rows}
     only_admission = depend_only_on_admission(decisive(objectives), cluster) and "topology" not in studies.preferences
@@ -71,7 +71,7 @@ def compare_rows(
 
         gangs = list(dict.fromkeys([stranding.gangs[0], *stranding.plan.gangs]))[:_PLANNED_GANGS]
         # The first run can be reused only if it kept all rules of the input.
-        first_run = None if dropped_features or len(rows) > 1 else runners[row.label].whole
+        first_run = None if question.dropped_rules or len(rows) > 1 else runners[row.label].whole
         seconds = max(deadline - time.monotonic(), studies.spare_seconds) / len(rows)
         if len(cluster.nodes) > MANY_NODES and seconds < _RUNS_FOR_STEPS * runners[row.label].seconds:
             seconds = 0
@@ -100,7 +100,9 @@ def compare_rows(
     )
     runs = {label: runner.whole for label, runner in runners.items() if runner.whole}
     of_input = {
-        each.name: input_doubts(inputs[each.name], each.placement, could_start=_with_room(found, each))
+        each.name: input_doubts(
+            _with_caveats(inputs[each.name], question.doubts), each.placement, could_start=_with_room(found, each)
+        )
         for each in found.policies
     }
     results = tuple(
@@ -110,7 +112,6 @@ def compare_rows(
         found = replace_lazily(found, witness_note="no policy falls short in the model, but the real gap is unknown")
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += _caveats_of_runs(cluster, runs.values(), results)
-    own_options = next((row.options for row in rows if is_external(row.policy)), None)
     return Compared(
         cluster,
         replace_lazily(found, policies=results, solution=best),
@@ -118,12 +119,17 @@ def compare_rows(
         tuple(dict.fromkeys(caveats)),
         runs,
         runners,
-        dropped_rules=dropped_for_all(dropped_features, list(runners), own_options),
+        dropped_rules=question.dropped_rules,
+        left_out=question.left_out,
         clusters={row.label: row.cluster for row in rows},
         plans=plans,
         doubts={gang: doubt for doubts in of_input.values() for gang, doubt in doubts.items()},
         drawn_ties=frozenset(row.label for row in rows if TIE_SEED in (row.options or {})),
     )
+
+
+def _with_caveats(cluster: Cluster, caveats: Sequence[Caveat]) -> Cluster:
+    return replace(cluster, caveats=(*cluster.caveats, *caveats)) if caveats else cluster
 
 
 def _with_room(found: Comparison, result: PolicyResult) -> set[str]:
@@ -197,7 +203,7 @@ def with_settings_tried(
     calls = max(calls_within(found.cluster, time_limit), least_runs)
     settings: dict[str, SettingTrials] = {}
     replays: dict[str, PodReplay] = {}
-    asked = {row.label: replace(row, cluster=found.clusters[row.label]) for row in rows}
+    asked = {row.label: replace(row, cluster=found.clusters[row.label]) for row in rows if row.label in found.clusters}
     for result in found.comparison.policies:
         row = asked[result.name]
         last_start = deadline - _SLOWER_SETTING * result.seconds

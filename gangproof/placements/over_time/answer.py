@@ -86,7 +86,7 @@ def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
         cells["never end"] = [_count(row.unfinished) for row in result.policies]
     if result.status:
         cells["excess, %"] = list(map(_excess_cell, result.policies))
-    labels = [row.label for row in result.policies]
+    labels = [row.label + " *" * bool(row.dropped_rules) for row in result.policies]
     return ["policy", *cells], [list(row) for row in zip(labels, *cells.values(), strict=True)]
 
 
@@ -143,7 +143,7 @@ def _excess_cell(row: PolicyOverTime) -> str:
 
 def notes(result: ComparedOverTime) -> Iterator[Block]:
     """Yield how to read the table."""
-    yield from dict.fromkeys(each.text for row in result.policies for each in row.dropped_rules)
+    yield from dict.fromkeys(f"(*) {each.text}" for row in result.policies for each in row.dropped_rules)
     if len(result.seeds) > 1:
         yield "Figures are means over the seeds, with 95 % confidence intervals."
     elif drawing := [policy.label for policy in result.policies if policy.first.has_drawn_ties]:

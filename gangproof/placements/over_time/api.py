@@ -105,8 +105,7 @@ def compare_over_time(
             reads.append(reads[number])
             if labels:
                 labels.append(f"{OPTIMAL} for {labels[number]}")
-    may_replay = not any(knows_durations(each.policy) for each in choices)
-    is_live = any(starts_from_snapshot(*each, may_replay=may_replay) for each in zip(reads, choices, strict=True))
+    is_live = any(starts_from_snapshot(*each) for each in zip(reads, choices, strict=True))
     firsts = [
         Task(read=own, policy=policy, choice=choice, seed=seed, is_live=is_live, lists_jobs=jobs_csv is not None)
         for (policy, _), choice, own in zip(grid, choices, reads, strict=True)

@@ -19,14 +19,11 @@ from gangproof.placements.simulate.json import OVER_TIME
 from gangproof.placements.simulate.result import Simulated
 from gangproof.placements.simulate.rows import row_of_run, rows_of_jobs, rows_of_queues
 from reference.cluster import Caveat, Cluster
-from reference.cluster.features import RULES, Feature, features
+from reference.cluster.features import LIMITING, RULES, Feature, features
 from reference.simulation import Metrics
 from reference.simulation.estimates import Estimate
 from reference.simulation.metrics import QueueMetrics
 from solver_placement.comparison.same_question import is_same_question
-
-_LIMITING = frozenset({Feature.TOPOLOGY, Feature.RESERVED, Feature.USER_LIMITS, Feature.POD_AFFINITY, Feature.SPREAD})
-"""The rules without which a policy has an easier problem."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,6 +145,7 @@ class ComparedOverTime(AboutCluster):
                 **row_of_run(policy.label, sample.seed, sample.metrics),
                 "least_excess": number(sample.least_gap),
                 "excess": number(sample.gap),
+                "ignores": ",".join(rule.feature for rule in policy.dropped_rules),
             }
             for policy in self.policies
             for sample in policy.samples
@@ -246,7 +244,7 @@ def _dropped_rules(read: SimulationInput, run: Simulated) -> tuple[DroppedRule, 
         jobs = {job.name for job in run.run.jobs} & {app.name for app in run.cluster.applications}
         cluster = replace(cluster, applications=tuple(app for app in cluster.applications if app.name in jobs))
     kept = features(run.cluster) & RULES
-    return dropped_for_one(run.policy, (features(cluster) - kept) & _LIMITING, kept)
+    return dropped_for_one(run.policy, (features(cluster) - kept) & LIMITING, kept)
 
 
 def _with_gap(sample: Sample, best: Sample) -> Sample:

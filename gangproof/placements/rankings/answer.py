@@ -71,6 +71,7 @@ def _sentences(ranking: Ranking) -> Iterator[str]:
         yield f"The {ranking.ended_by} ended the run early, with {counted(ranking.samples, 'workload')} done."
     elif ranking.ended_by:
         yield f"UNKNOWN: the {ranking.ended_by} ended the run before the first workload was done."
+    yield from (group.text for group in ranking.left_out)
     yield from (rule.text for rule in ranking.dropped_rules)
 
 
@@ -166,7 +167,7 @@ RANKING = View(
     """The policies, best first, on the same random workloads. Each fits, and is one burst onto idle nodes. GPUs and
     CPUs are in thousandths. ended_by is set if samples or worst cases are missing. doubts has the jobs about which the
     real scheduler may decide otherwise than its model, with the reason.""",
-    "resource samples seed shapes fill ended_by doubts dropped_rules caveats warnings release",
+    "resource samples seed shapes fill ended_by doubts dropped_rules left_out caveats warnings release",
     VALIDATION_KEY,
     policies=each("policies", _POLICY),
 )

@@ -120,6 +120,7 @@ def rank(
         ended_by=ended_by,
         snapshot=loaded.cluster,
         dropped_rules=lineup.dropped_rules,
+        left_out=lineup.left_out,
         caveats=tuple(dict.fromkeys(caveats)),
         warnings=lineup.warnings,
         doubts=doubts_over_time(caveats) | doubts,

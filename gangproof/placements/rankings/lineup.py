@@ -10,14 +10,13 @@ from gangproof.analysis.profiles.registry import default_policy, stand_in_caveat
 from gangproof.inputs.loading import Loaded
 from gangproof.inputs.setups import Setups, unread_settings
 from gangproof.placements.compare.chosen import Chosen
-from gangproof.placements.compare.common_rules import with_common_rules
+from gangproof.placements.compare.common_rules import common_question
 from gangproof.placements.compare.contenders import Row, configured, packers_beside, rows_of
-from gangproof.placements.compare.dropped_rules import DroppedRule, dropped_for_all
+from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut
 from gangproof.placements.compare.helpful_setting import candidates
 from gangproof.placements.rankings.emptying import emptied
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
-from reference.framework.registry import is_external
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +26,7 @@ class Lineup:
     rows: Sequence[Row]
     settings: Mapping[str, str]
     dropped_rules: tuple[DroppedRule, ...]
+    left_out: tuple[LeftOut, ...]
     caveats: Sequence[Caveat]
     warnings: tuple[str, ...]
 
@@ -61,10 +61,15 @@ def line_up(
         rows += packers
         caveats += omission
     caveats += (caveat for row in rows for caveat in row.cluster.caveats)
-    rows, _, lacking = with_common_rules(rows, ())
-    own_options = next((row.options for row in rows if is_external(row.policy)), None)
-    dropped = dropped_for_all(lacking, list({row.policy for row in rows}), own_options)
-    return Lineup(rows, settings, dropped, caveats, tuple(dict.fromkeys(warnings)))
+    question = common_question(rows)
+    return Lineup(
+        rows=question.rows,
+        settings=settings,
+        dropped_rules=question.dropped_rules,
+        left_out=question.left_out,
+        caveats=(*caveats, *question.doubts),
+        warnings=tuple(dict.fromkeys(warnings)),
+    )
 
 
 def _check_shapes(cluster: Cluster, snapshot: Cluster) -> None:

@@ -12,7 +12,7 @@ from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import in_whole_units
 from gangproof.output.answer import Json
 from gangproof.output.rows import Row
-from gangproof.placements.compare.dropped_rules import DroppedRule
+from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut
 from gangproof.placements.rankings.advice import is_clearly_positive
 from gangproof.placements.rankings.answer import RANKING, ranking_document
 from reference.cluster import Caveat, Cluster
@@ -129,16 +129,18 @@ class Ranking(AboutCluster):
     warnings: tuple[str, ...]
     doubts: Mapping[str, str] = field(default_factory=dict)
     """By shape, why the cluster's real scheduler may decide otherwise than its model."""
+    left_out: tuple[LeftOut, ...] = ()
+    """The policies that are not ranked, because they do not support a rule of the input."""
 
     document = ranking_document
     json_format = Json("compare_samples", RANKING)
 
     @property
     def exit_status(self) -> int:
-        """1 if a policy fails, and 3 if the run has ended early or the input is in doubt."""
+        """1 if a policy fails. 3 if the run has ended early, the input is in doubt, or a user's policy is left out."""
         if any(policy.failure for policy in self.policies):
             return 1
-        return 3 if self.ended_by or self.input_doubts else 0
+        return 3 if self.ended_by or self.input_doubts or any(group.is_own for group in self.left_out) else 0
 
     @property
     def input_doubts(self) -> dict[str, str]:

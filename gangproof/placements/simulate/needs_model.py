@@ -50,10 +50,10 @@ def model_policy(policy: Policy, options: Mapping[str, object] | None, choice: C
     return ModelPolicy(name, {"strict": choice.strict, **(options or {})})
 
 
-def starts_from_snapshot(read: SimulationInput, choice: Choice, *, may_replay: bool = True) -> bool:
+def starts_from_snapshot(read: SimulationInput, choice: Choice) -> bool:
     """Return whether the snapshot's work is there at time 0.
 
-    Without a trace, the cluster's own scheduler gets the waiting gangs as they are, if it ``may_replay`` them.
+    Without a trace, the cluster's own scheduler gets the waiting gangs as they are.
     """
     if knows_durations(choice.policy):
         return _has_live_work(read.cluster, replays=read.replays)
@@ -64,7 +64,7 @@ def starts_from_snapshot(read: SimulationInput, choice: Choice, *, may_replay: b
     if _has_live_work(read.cluster, replays=read.replays):
         return True
     is_own = bool(read.cluster.system) and chosen.name == default_policy(read.cluster)
-    if is_own and read.replays and may_replay:
+    if is_own and read.replays:
         return True
     rules_in_model = features(read.cluster) & RULES & (chosen.supported(options) - {Feature.COMPOSITE})
     return not rules_in_model <= simulated_features(chosen, options)

@@ -24,6 +24,7 @@ from gangproof.placements.simulate.needs_model import (
     controllers_differ,
     may_lose_services,
     model_policy,
+    starts_from_snapshot,
 )
 from reference.cluster import Caveat, Cluster
 from reference.cluster.cards import device_resources, with_whole_cards
@@ -68,19 +69,40 @@ def start_of(read: SimulationInput, choice: Choice, policy: str, settings: Setti
     """Return the start of ``policy``, which is the name of ``choice``. A live run begins with the snapshot's work."""
     if not knows_durations(policy):
         return _start_policy(read, choice, get_policy(policy), settings, is_live=is_live)
-    if is_live:
+    replayed = _replayed_jobs(read, settings) if is_live else None
+    if is_live and replayed is None:
         what = f"{policy} needs the duration of every job, and cannot start from a snapshot's running work or rules"
         raise InputError(f"{what}; give it only nodes, queues and services, and a trace or gangs that wait", "")
-    return _start_with_durations(read, choice, policy, settings)
+    return _start_with_durations(read, choice, policy, settings, replayed)
 
 
-def _start_with_durations(read: SimulationInput, choice: Choice, policy: str, settings: Settings) -> Start:
+def _replayed_jobs(read: SimulationInput, settings: Settings) -> Workload | None:
+    """Return the jobs that the cluster's own scheduler gets from the snapshot, so that a baseline can get the same.
+
+    The result is None unless the snapshot's work is only gangs that wait, and that will end.
+    """
+    cluster = read.cluster
+    if not (cluster.system and read.replays) or starts_from_snapshot(read, Choice(OPTIMAL)):
+        return None
+    policy = default_policy(cluster)
+    cluster, _ = reduce_to(cluster, BaselineScheduler.knows, policy)
+    templates = _templates(cluster, policy, WorkloadKind.PLAIN, is_live=True)
+    snapshot = _from_snapshot(read, Analysis(cluster, policy, None), Workload(()), settings, templates)
+    has_waiting_service = any(app.name in snapshot.staying for app in cluster.applications)
+    return None if has_waiting_service else Workload(tuple(snapshot.jobs))
+
+
+def _start_with_durations(
+    read: SimulationInput, choice: Choice, policy: str, settings: Settings, replayed: Workload | None
+) -> Start:
     cluster = read.cluster if read.trace is None else replace(read.cluster, applications=(), statuses=())
     if policy == OPTIMAL:
         _refuse_for_optimum(cluster, choice)
     reduced, dropped = reduce_to(cluster, BaselineScheduler.knows, f"the simulation of {policy}")
     caveats = [*_caveats(reduced, dropped, has_gangs=read.trace is None), *_adapter_caveats(reduced, policy)]
-    workload = generate(reduced, read.given.generator, settings.seed) if read.trace is None else read.trace
+    workload = read.trace if replayed is None else replayed
+    if workload is None:
+        workload = generate(reduced, read.given.generator, settings.seed)
     scheduler: OnlineScheduler
     bound = None
     if policy == OPTIMAL:

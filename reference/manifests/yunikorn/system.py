@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import Caveat, Effect
+from reference.cluster import NOBODY, Caveat, Effect
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, ZonalPods
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
@@ -16,6 +16,7 @@ from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.yunikorn.admission import AdmissionController
 from reference.manifests.yunikorn.dump import read_dump_queues
 from reference.manifests.yunikorn.labels import TASK_GROUPS, application_id, queue_label
+from reference.manifests.yunikorn.namespaces import read_namespace
 from reference.manifests.yunikorn.queue_source import find_queues, shim_options
 from reference.manifests.yunikorn.queues import QueueConfig
 
@@ -59,7 +60,7 @@ def _is_configured(contents: Contents) -> bool:
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     from reference.manifests.yunikorn.applications import ApplicationReader
     from reference.manifests.yunikorn.dump_applications import DumpReader
-    from reference.manifests.yunikorn.placement import PlacementManager
+    from reference.manifests.yunikorn.placement import PlacementManager, Submission
 
     config = _configuration(builder, pods)
     queues = PlacementManager(config)
@@ -67,6 +68,10 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     from_pods.read(within_quotas(builder, pods))
     from_dump = DumpReader(builder, queues)
     from_dump.read(builder.collection.dump, from_pods.names)
+    if not queues.tree().leaves():
+        # The rules create every leaf. Jobs from a table have no namespace, so they get the queue of ``default``.
+        namespace = read_namespace("default", builder.index)
+        queues.place(Submission("", NOBODY, namespace, is_user_known=False))
     builder.setup.queues, builder.setup.node_sort_policy = queues.tree(), config.node_sort_policy
     settings = replace(
         config.settings,

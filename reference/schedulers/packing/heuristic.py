@@ -1,7 +1,8 @@
 """Online bin-packing heuristics: gangs in a fixed order, and each pod on the best node by a rule.
 
 A gang starts whole or not at all. Queue maxima and maxapplications apply at every level, and labels and taints as in
-Kubernetes. On a node with ``devices``, a share goes to the fullest card with room. The rules,
+Kubernetes. A gang with a required topology takes the first domain, such as a rack, in which it fits.
+On a node with ``devices``, a share goes to the fullest card with room. The rules,
 with ties going to the earlier node:
 
 - first-fit: the first node with room.
@@ -73,13 +74,13 @@ class Line:
 class HeuristicScheduler:
     """An ``OnlineScheduler``. With ``strict``, a gang that does not fit blocks those behind it."""
 
-    knows: ClassVar[frozenset[Feature]] = frozenset({Feature.DEVICES})
+    knows: ClassVar[frozenset[Feature]] = frozenset({Feature.DEVICES, Feature.TOPOLOGY})
 
     def __init__(self, cluster: Cluster, rule: Rule, order: Order = Order.FIFO, *, strict: bool = False) -> None:
         self._rule, self._order, self._strict = rule, order, strict
         self.binds_together = False
         """Whether to report the pods of a task group on one node as ``BoundTogether``."""
-        self._room = Room(cluster, keeps_topology=Feature.TOPOLOGY in self.knows)
+        self._room = Room(cluster)
         self._quotas = Quotas(cluster)
         self._running_applications = {pod.application for pod in cluster.running}
         self._gangs: dict[str, Gang] = {}

@@ -59,11 +59,11 @@ def why_no_room(app: Application, placed: int) -> Reason:
 
 
 class Room(NodeTable):
-    """Places gangs on the nodes of its table. With ``keeps_topology``, gangs stay in their domains."""
+    """Places gangs on the nodes of its table."""
 
-    def __init__(self, cluster: Cluster, *, keeps_topology: bool = False) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster)
-        self._shapes = Shapes(keeps_topology=keeps_topology)
+        self._shapes = Shapes()
         self._singles: dict[tuple[str, TaskGroup], Cell] = {}
         """The cells of ``take`` and ``give``. Cards remember a share by its cell, so both must use the same object."""
         # The caches of _admits, _within and is_pool. They depend on the nodes.

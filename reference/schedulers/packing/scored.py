@@ -11,12 +11,11 @@ import math
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from fractions import Fraction
-from typing import Any, ClassVar, Final
+from typing import Any, Final
 
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.signatures import signature_of
 from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Placement
-from reference.cluster.features import Feature
 from reference.framework.policy import Policy
 from reference.manifests.quantity import is_gpu
 from reference.schedulers.heuristics import place
@@ -43,10 +42,6 @@ class ScoredNode:
     capacity: Amounts
 
 
-class _ScoredScheduler(HeuristicScheduler):
-    knows: ClassVar[frozenset[Feature]] = frozenset({Feature.DEVICES, Feature.TOPOLOGY})
-
-
 def by_score(score: Callable[..., Any]) -> Policy:
     """Return the policy that puts each pod on the node with the highest ``score(request, free)``, the first of equals.
 
@@ -63,11 +58,11 @@ def by_score(score: Callable[..., Any]) -> Policy:
         return _checked(score(*arguments))
 
     def schedule(cluster: Cluster, *, strict: bool = False) -> Placement:
-        return place(cluster, ScoreRule(rule), strict=strict, scheduler=_ScoredScheduler)
+        return place(cluster, ScoreRule(rule), strict=strict)
 
     scheduler: Any = schedule  # the guard of a user's policy also accepts a Placement
     name = getattr(score, "__name__", type(score).__name__)
-    return Policy(name, scheduler, _ScoredScheduler.knows, keeps_distinct_nodes=True)
+    return Policy(name, scheduler, HeuristicScheduler.knows, keeps_distinct_nodes=True)
 
 
 def _takes_node(score: Callable[..., Any]) -> bool:

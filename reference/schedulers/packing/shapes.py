@@ -24,10 +24,9 @@ RowOf = Callable[[str], int]
 
 
 class Shapes:
-    """The shapes of the gangs so far. Without ``keeps_topology``, a shape has no topology."""
+    """The shapes of the gangs so far."""
 
-    def __init__(self, *, keeps_topology: bool) -> None:
-        self._keeps_topology = keeps_topology
+    def __init__(self) -> None:
         self._by_needs: dict[object, Shape] = {}
         self._by_identity: dict[int, tuple[Application, Shape]] = {}
         """By the ``id`` of a gang's task groups, which the jobs of a trace share. It saves hashing their needs."""
@@ -61,7 +60,7 @@ class Shapes:
         return Ask(group.min_member, amounts, group.constraints, self._required(group.topology), apart_from)
 
     def _required(self, topology: Sequence[TopologyConstraint]) -> tuple[TopologyConstraint, ...]:
-        return tuple(constraint for constraint in topology if constraint.required and self._keeps_topology)
+        return tuple(constraint for constraint in topology if constraint.required)
 
 
 def _distinct_node_rules(app: Application) -> tuple[int | None, ...]:

@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
-from reference.cluster import MEMORY, VCORE, Cluster, Constraints, Resources, TaskGroup, TopologyConstraint
+from reference.cluster import MEMORY, VCORE, Cluster, Constraints, Requirement, Resources, TaskGroup, TopologyConstraint
 from reference.cluster.node import Toleration
 from reference.errors import InputError, sample
 from reference.framework.fragmentation import DEVICE, gpu_resource
@@ -70,6 +70,8 @@ class Layout:
     """Whether every row is meant to be a job. A real log also has rows that never ran, or that ask for nothing."""
     keeps_queues: bool = False
     """Whether the jobs may name queues that the cluster does not have."""
+    requirements: Mapping[str, Callable[[str], Requirement | None]] = field(default_factory=dict)
+    """By column, what a cell requires of the job's nodes."""
 
     @property
     def names(self) -> set[str]:
@@ -189,6 +191,7 @@ class _Gangs:
         self._gpu = gpu_resource(cluster.nodes) or GPU
         self._columns = [column.name for name, column in layout.columns.items() if name in (*_OF_PODS, *AMOUNTS)]
         self._columns += [request.column for request in layout.requests.values()]
+        self._columns += layout.requirements
         self._known: dict[object, tuple[TaskGroup, ...]] = {}
         self.models = GpuModels.of(cluster)
         self.missing_models: set[str] = set()
@@ -221,6 +224,10 @@ class _Gangs:
         if cells.get("gpu_model") and (gpu or larger or others.get(self._gpu)):
             self.missing_models |= self.models.missing(cells["gpu_model"])
             rules = self.models.restrict(rules, cells["gpu_model"])
+        for column_name, requirement_of in layout.requirements.items():
+            if requirement := requirement_of(row.get(column_name, "")):
+                terms = rules.affinity_terms or ((),)  # they are alternatives, so each gets the requirement
+                rules = replace(rules, affinity_terms=tuple((*term, requirement) for term in terms))
         levels = tuple(dict.fromkeys(_words(cells.get("topology", ""))))
         topology = (TopologyConstraint(levels),) if levels else ()
         least = self._min_members(cells, members)

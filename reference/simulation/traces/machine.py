@@ -16,10 +16,12 @@ from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.simulation.traces.rows import Trace
+from reference.simulation.traces.slurm_features import FEATURES_LABEL
 from reference.simulation.traces.values import DEVICE_NAME
 
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 MAX_NODES: Final = 100_000
+_LABELS: Final = {"model": MODEL_LABEL, "features": FEATURES_LABEL}
 _SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
 
 
@@ -58,9 +60,11 @@ def _group(text: str) -> tuple[int, Node]:
     )
     pairs = [each.split("=") for each in found[2].split(",")] if found else []
     given = {resource_name(name): value for name, value in pairs}
-    if not found or len(given) < len(pairs) or given.keys() == {"model"}:
+    if not found or len(given) < len(pairs) or given.keys() <= _LABELS.keys():
         raise InputError(repr(text), f"a count and the size of each node, such as {EXAMPLE}")
-    labels = {MODEL_LABEL: given.pop("model")} if "model" in given else {}
+    labels = {label: given.pop(name) for name, label in _LABELS.items() if name in given}
+    if FEATURES_LABEL in labels:  # a comma would end the value
+        labels[FEATURES_LABEL] = labels[FEATURES_LABEL].replace("+", ",")
     return int(found[1]), node_with({name: amount_in(value, name) for name, value in given.items()}, labels)
 
 

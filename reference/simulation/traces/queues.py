@@ -16,7 +16,9 @@ def leaves_for(cluster: Cluster) -> tuple[str, ...]:
     """Return the default queue if there is one, and otherwise all leaf queues."""
     names = tuple(queue.name for queue in cluster.queues.leaves())
     if not names:
-        raise InputError("no leaf queue", "a queue that runs applications", where="queues")
+        raise InputError(
+            "no leaf queue", "a queue that runs applications, or a placement rule that creates one", where="queues"
+        )
     return (DEFAULT_QUEUE,) if DEFAULT_QUEUE in names else names
 
 

@@ -11,13 +11,14 @@ from datetime import UTC, datetime
 from typing import Final
 
 from reference.cluster import Cluster
-from reference.errors import InputError, InputWarning
+from reference.errors import InputError, InputWarning, sample
 from reference.parsing import tables
 from reference.parsing.harmless_columns import OF_SACCT
 from reference.parsing.unread_columns import column_key, foreign_columns
 from reference.simulation.traces.columns import Column, Layout, find_header, read_layout
 from reference.simulation.traces.rows import Row, Trace
 from reference.simulation.traces.sacct_rows import sacct_records
+from reference.simulation.traces.slurm_features import FEATURES_LABEL, FeatureRules
 from reference.simulation.traces.values import NoJob, Unreadable, amount, count, is_unknown
 from reference.simulation.workload import Job, Workload
 
@@ -45,9 +46,9 @@ _IN_TRES: Final = {
     "gpu_model": Column("the types of GPUs"),
 }
 _TRES: Final = ("AllocTRES", "ReqTRES")
+_CONSTRAINTS: Final = "Constraints"
 _IGNORED: Final = {
     "Eligible": "were held or had a dependency, but may start when they are submitted",
-    "Constraints": "asked for features, but may run on any node",
     "Reservation": "ran in a reservation, but wait like all others",
     "Suspended": "were suspended, but keep their nodes",
     "ReqMem": "ask for no memory without AllocTRES",
@@ -57,7 +58,7 @@ _IGNORED: Final = {
 _RANKS: Final = ("Priority", "QOS")
 _NAMES: Final = (
     *(column.name for each in _CHOICES.values() for column in each),
-    *(*_TRES, "AllocGRES", "State", "NodeList", "Exclusive", *_IGNORED, *_RANKS),
+    *(*_TRES, "AllocGRES", "State", "NodeList", "Exclusive", _CONSTRAINTS, *_IGNORED, *_RANKS),
 )
 _FIXED_WIDTH: Final = re.compile(r".*\bJobID.*\n-+( -+)+ *\n")
 _JOB_ID: Final = re.compile(r"[0-9]+([_+.]\S+)?")
@@ -121,7 +122,12 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
         if not is_given:
             raise InputError(lack, f"the output of {SACCT}", file, head.line)
     rows = _Rows(_IN_TRES | columns)
-    found = read_layout(file, sacct_rows(file, text), Layout(rows.columns, rows.prepare), cluster, head.delimiter)
+    features = FeatureRules(cluster.nodes)
+    requirements = {} if column_key(_CONSTRAINTS) in harmless else {_CONSTRAINTS: features.requirement}
+    layout = Layout(rows.columns, rows.prepare, requirements=requirements)
+    found = read_layout(file, sacct_rows(file, text), layout, cluster, head.delimiter)
+    if features.not_applied:
+        found = found.with_doubts([_unapplied_constraints(features.not_applied, file)])
     lacking = "memory" if "AllocGRES" in head.columns else "GPUs or memory"
     if not has_tres:
         found = found.with_assumption(f"without the column AllocTRES, jobs ask for no {lacking}", file)
@@ -133,6 +139,14 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
         found = found.with_assumption(note, file)
     found = found.with_doubts(columns_beyond_sacct(file, text, harmless))
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
+
+
+def _unapplied_constraints(expressions: Set[str], file: str) -> InputWarning:
+    return InputWarning(
+        f"cannot tell which nodes satisfy the {_CONSTRAINTS} {sample(sorted(expressions), 3)}, so those jobs may run "
+        f"on any node; give the nodes the label {FEATURES_LABEL}, or pass --column ignore={_CONSTRAINTS}",
+        file,
+    )
 
 
 class _Rows:

@@ -51,7 +51,8 @@ def test_packers_do_not_make_the_others_drop_a_rack():
     nodes = [{"gpus": 8, "rack": rack} for rack in (1, 2)]
     jobs = [{"name": "train", "members": 2, "gpus": 8, "topology": "rack"}]
     rows = gangproof.compare(jobs, nodes=nodes, witness=False).rows
-    assert [(row["policy"], row["started"]) for row in rows] == [("kubernetes", 0), ("optimal", 0)]
+    policies = ["kubernetes", "first-fit", "best-fit", "best-fit-by-size", "optimal"]
+    assert [(row["policy"], row["started"]) for row in rows] == [(policy, 0) for policy in policies]
 
 
 def test_an_invalid_placement_has_no_figures():

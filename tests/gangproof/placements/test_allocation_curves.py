@@ -16,11 +16,12 @@ def cluster_of(nodes: int, *sizes: int, pods: int = 1, **gang) -> Cluster:
     return Cluster(machines, Queue("root", children=[Queue("root.q")]), gangs)
 
 
-@pytest.mark.parametrize(("policies", "allocated"), [(["kubernetes"], 67), (["kubernetes", "best-fit"], 100)])
-def test_all_rows_and_the_bound_keep_racks_or_none_does(policies: list[str], allocated: int) -> None:
+@pytest.mark.parametrize("baseline", [[], ["best-fit"], ["fgd"]])
+def test_all_rows_and_the_bound_keep_racks_whatever_the_baseline(baseline: list[str]) -> None:
     cluster = cluster_of(6, 8, pods=2, topology=[TopologyConstraint(("rack",))])
-    found = gangproof.allocation_curves(cluster, policies, optimum=True)
-    assert {round(found.allocated(name)[0]) for name in (*policies, "bound")} == {allocated}
+    found = gangproof.allocation_curves(cluster, ["kubernetes", *baseline], optimum=True)
+    assert set(found.curves) == {"kubernetes", *baseline} - {"fgd"}
+    assert {round(found.allocated(name)[0]) for name in (*found.curves, "bound")} == {67}
 
 
 def test_a_policy_cannot_beat_the_bound_by_evictions() -> None:

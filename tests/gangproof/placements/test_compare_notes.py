@@ -17,6 +17,7 @@ from solver_placement.comparison.settings import Contender
 from solver_placement.comparison.smallest_cases import with_witnesses
 from solver_placement.routes import _best_of
 from tests.helpers.gangproof.answers import printed
+from tests.helpers.paths import ROOT
 
 RACK = (gp.TopologyConstraint(("rack",)),)
 
@@ -38,37 +39,70 @@ def idle(cluster):
     return {}
 
 
-def test_a_rule_that_is_dropped_for_all_is_in_the_answer():
-    result = gp.compare(WIDE, [idle, "first-fit", "best-fit"], options={"features": "topology"}, witness=False)
-    assert result.comparison.solution.objective.weight == 2
+def anywhere(cluster):
+    return {("wide", "w", "a"): 2, ("wide", "w", "b"): 1}
+
+
+@pytest.mark.parametrize(
+    ("policies", "left_out"),
+    [(["kubernetes", "best-fit"], []), (["kubernetes", "fgd"], ["fgd"]), (["yunikorn", "kubernetes"], ["yunikorn"])],
+)
+def test_a_baseline_does_not_change_the_question(policies, left_out):
+    result = gp.compare(WIDE, policies, witness=False)
+    assert {row["policy"]: row["gangs"] for row in result.rows} == dict.fromkeys(
+        {*policies, "optimal"} - {*left_out}, 1
+    )
+    assert [name for group in gp.to_json(result)["left_out"] for name in group["policies"]] == left_out
+    assert all(group.text in " ".join(printed(result).split()) for group in result.left_out)
+    assert (result.dropped_rules, result.exit_status) == ((), 0)
+
+
+def test_a_policy_that_keeps_a_rule_without_knowing_it_takes_part():
+    result = gp.compare(WIDE, idle, witness=False)
+    assert (result.dropped_rules, result.left_out, result.comparison.solution.objective.weight) == ((), (), 1)
+
+
+def test_the_optimum_keeps_elastic_sizes_beside_a_policy_without_them():
+    jobs = [{"members": 4, "min_members": 1, "gpus": 2}]
+    for policies in (["best-fit"], ["kubernetes", "best-fit"]):
+        rows = gp.compare(jobs, policies, nodes="1:gpu=8", witness=False).rows
+        assert [(row["started"], row["gap"]) for row in rows[-2:]] == [(2, 0.75), (8, 0)]
+
+
+def test_a_rule_that_no_policy_keeps_is_dropped_and_leaves_the_answer_unknown():
+    result = gp.compare(WIDE, ["fgd", "yunikorn"], witness=False)
+    assert (result.comparison.solution.objective.weight, result.exit_status, list(result.doubts)) == (2, 3, ["wide"])
     (rule,) = gp.to_json(result)["dropped_rules"]
-    assert (rule["feature"], rule["unsupported_by"]) == ("topology", ["first-fit", "best-fit"])
+    assert (rule["feature"], rule["unsupported_by"]) == ("topology", ["fgd", "yunikorn"])
     assert " ".join(printed(result).split()).count(rule["text"]) == 1
     assert rule["text"] in html.unescape(result._repr_html_())
     assert "--option" not in rule["text"]
 
 
-def test_the_suggested_option_keeps_the_rule():
-    (rule,) = gp.compare(WIDE, idle, options={"features": "elastic"}, witness=False).dropped_rules
-    (features,) = re.findall(r"features=([\w,]+)", rule.text)
-    assert features == "topology,elastic"
-    result = gp.compare(WIDE, idle, options={"features": features}, witness=False)
-    assert (result.dropped_rules, result.comparison.solution.objective.weight) == ((), 1)
+@pytest.mark.parametrize("others", [[], ["first-fit"]])
+def test_the_suggested_option_keeps_the_rule(others):
+    result = gp.compare(WIDE, [anywhere, *others], options={"features": "elastic"}, witness=False)
+    (note,) = (*result.dropped_rules, *result.left_out)
+    (features,) = re.findall(r"features=([\w,]+)", note.text)
+    assert (features, result.exit_status) == ("topology,elastic", 3)
+    result = gp.compare(WIDE, [anywhere, *others], options={"features": features}, witness=False)
+    assert (result.dropped_rules, result.comparison.solution.objective.weight, result.exit_status) == ((), 1, 1)
     assert list(result.unplaceable) == ["wide"]
 
 
 @pytest.mark.extended
 def test_a_review_says_so_with_the_optimum(tmp_path):
     (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(WIDE)))
-    review = gp.review_cluster(file, policy="first-fit", output=tmp_path / "page.html").review
+    review = gp.review_cluster(file, policy="fgd", output=tmp_path / "page.html").review
     assert review.placed.dropped_text in (tmp_path / "page.html").read_text().partition('id="placements"')[2]
     assert review.placed.dropped_rules[0].text in placement_summary(review)
 
 
 def test_over_time_each_policy_drops_its_own_rules():
-    result = gp.compare_over_time(two_racks(gang("g", 2, topology=RACK)), ["first-fit", "kubernetes", idle])
+    result = gp.compare_over_time(two_racks(gang("g", 2, topology=RACK)), ["fgd", "kubernetes", idle])
     rows = gp.to_json(result)["policies"]
     assert [[each["feature"] for each in row["dropped_rules"]] for row in rows] == [["topology"], [], ["topology"]]
+    assert [row["ignores"] for row in result.rows] == ["topology", "", "topology"]
     assert sum("features=topology" in str(note) for note in notes(result)) == 1
 
 
@@ -139,3 +173,13 @@ def test_a_study_of_shapes_that_were_not_read_in_full_is_unknown(study):
     assert result.exit_status == 3
     assert result.doubts
     assert str(result).startswith("UNKNOWN")
+
+
+@pytest.mark.extended
+def test_over_time_a_baseline_gets_the_jobs_of_the_clusters_own_scheduler():
+    def jobs(*policies):
+        rows = gp.compare_over_time(ROOT / "examples" / "spark-gangs", policies).job_rows
+        return [(row["name"], row["arrival_ms"], row["duration_ms"], row["state"]) for row in rows]
+
+    alone, with_baseline = jobs("yunikorn-current"), jobs("yunikorn-current", "easy")
+    assert with_baseline == alone + [(*job[:3], "finished") for job in alone]

@@ -370,3 +370,14 @@ def test_progress_counts_the_ended_jobs(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr("sys.stderr.isatty", lambda: True)
     assert run(arguments) == 0
     assert (statuses[-1].done, statuses[-1].total) == (2, 2)
+
+
+@pytest.mark.parametrize(("template", "wait_ms"), [("", 0), (", childtemplate: {maxapplications: 1}", 90_000)])
+def test_jobs_get_the_queue_that_yunikorns_rules_create(tmp_path, template, wait_ms):
+    rule = "{name: tag, value: namespace, create: true}"
+    partition = f"{{name: default, placementrules: [{rule}], queues: [{{name: root, submitacl: '*'{template}}}]}}"
+    (file := tmp_path / "queues.yaml").write_text(f"partitions: [{partition}]")
+    jobs = [{"name": name, "arrival_s": at, "duration_s": 100, "gpus": 4} for name, at in (("a", 0), ("b", 10))]
+    first, second = gangproof.simulate_cluster(file, trace=jobs, nodes="2:gpu=8").rows
+    assert (first["queue"], first["wait_ms"]) == ("root.default", 0)
+    assert wait_ms <= second["wait_ms"] <= 2 * wait_ms

@@ -91,13 +91,14 @@ def _screen(
     policies = len(report.comparison.policies)
     if policies > 1:
         yield Headline(headline(report))
+    yield Lines([group.text for group in report.left_out])
     said = []
     picture: list[Block] = []
     answers = distinct_answers(report, brief=brief_answer, lists_moves=caveats is None, is_view=is_view)
     for results, finding in answers:
         said += finding.lost + finding.why
         names = series([row_name(report, result) for result in results], 4)
-        title = [Heading(names) if is_view else names] if policies > 1 else []
+        title = [Heading(names) if is_view else names] if policies > 1 or report.left_out else []
         yield Lines([*title, *finding.blocks()])
         if is_view and not picture:
             picture = picture_of_loss(report, results[0], finding.decision)

@@ -124,14 +124,16 @@ def test_each_node_comes_first_in_turn_and_selectors_keep_their_nodes() -> None:
     assert gangproof.rank(cluster_of(pinned, nodes=(2, 4)), "first-fit", samples=8).fill == 1
 
 
-def test_a_rule_is_dropped_for_all_or_for_none() -> None:
+def test_a_baseline_does_not_change_the_workloads() -> None:
     in_rack = replace(gang("train", 2, 8), topology=(TopologyConstraint(("rack",)),))
     cluster = cluster_of(in_rack, nodes=(8,) * 6)
     by_default = gangproof.rank(cluster, samples=2)
     assert (by_default.fill, by_default.dropped_rules) == (Fraction(2, 3), ())
-    mixed = gangproof.rank(cluster, ["kubernetes", "best-fit"], samples=2)
-    assert (mixed.fill, [rule.feature for rule in mixed.dropped_rules]) == (1, ["topology"])
-    assert not any(policy.worst_loss for policy in mixed.policies)
+    mixed = gangproof.rank(cluster, ["fgd", "kubernetes", "best-fit"], samples=2)
+    assert (mixed.fill, mixed.dropped_rules, mixed.exit_status) == (Fraction(2, 3), (), 0)
+    assert ([group.policies for group in mixed.left_out], len(mixed.policies)) == ([("fgd",)], 2)
+    alone = gangproof.rank(cluster, "fgd", samples=2)
+    assert (alone.fill, [rule.feature for rule in alone.dropped_rules], alone.exit_status) == (1, ["topology"], 3)
 
 
 def test_a_workload_fits_the_quota_of_every_configuration(tmp_path: Path) -> None:

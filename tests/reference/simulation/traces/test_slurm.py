@@ -90,6 +90,25 @@ def test_an_ignored_column_is_named_if_it_would_change_the_result(column, harmle
     assert column in warning.text
 
 
+@pytest.mark.parametrize(
+    ("constraint", "label", "more", "longest_wait", "status"),
+    [
+        ("h100", "features", {}, HOUR, 0),
+        ("H100&eth", "features", {}, HOUR, 0),
+        ("h100|v100", "features", {}, 0, 0),
+        ("h100", "model", {}, 0, 3),
+        ("ib", "features", {}, 0, 3),
+        ("[h100|v100]", "features", {}, 0, 3),
+        ("h100", "model", {"ignore": "Constraints"}, 0, 0),
+    ],
+)
+def test_a_replay_applies_constraints_or_is_unknown(tmp_path, constraint, label, more, longest_wait, status):
+    rows = "".join(f"{job}|{NINE}|{NINE}|{TEN}|{constraint}|gres/gpu=8,node=1\n" for job in (1, 2))
+    (file := tmp_path / "sacct.txt").write_text(f"JobID|Submit|Start|End|Constraints|AllocTRES\n{rows}")
+    result = gp.simulate_cluster(file, nodes=[f"1:gpu=8,{label}={kind}+eth" for kind in ("h100", "v100")], columns=more)
+    assert (max(row["wait_ms"] for row in result.rows), result.exit_status) == (longest_wait, status)
+
+
 def swf(job, submit, run, status, more=""):
     return f"{job} {submit} 0 {run} 4 -1 -1 4 -1 -1 {status} 1 1 -1 1 -1 -1 -1{more}\n"
 
