@@ -30,6 +30,8 @@ def restricted(machine: Machine, verdict: Verdict, names: Collection[str]) -> Ve
         properties=tuple(result for result in verdict.properties if result.name not in others),
         selection=Selection(names=tuple(names), left_out=left_out),
     )
+    if not any(result.outcome is Outcome.VIOLATED and not result.is_known for result in verdict.properties):
+        verdict = verdict.warning_of_lost_end()
     inheritance = Inheritance(machine)
     if not inheritance.has_own_parts:
         return verdict
@@ -51,7 +53,7 @@ def with_selection[P: Proof](machine: Machine, proof: P, names: Sequence[str]) -
 
 
 def with_warning_of_faults[P: Proof](proof: P, machine: Machine) -> P:
-    """Warn of each violation that a proof has come across outside its properties, and say how to include it."""
+    """Warn of each violation that a proof has come across outside the selection, and say how to include it."""
     notes = []
     for violation in proof.searched.violated_beside:
         if violation.verdict.is_known or violation.found_by is None:
@@ -60,7 +62,7 @@ def with_warning_of_faults[P: Proof](proof: P, machine: Machine) -> P:
         sizes = " ".join(assignment(*item) for item in violation.found_by.parameters.items())
         advice = "`check` shows the run"
         if name in provable(machine.with_auxiliary()):
-            advice = "To include it, name it with --only" + (", or in m.main" if machine.main_marks else "")
+            advice = "To include it, name it with --only"
         notes.append(
             Note(f"{name} is not part of this proof, and is violated with {sizes or 'these parameters'}. {advice}")
         )

@@ -69,7 +69,7 @@ def _headline(answer: Simulation) -> str:
     states = f"{seen.distinct_states:,} distinct states" if seen.exact else f"about {seen.distinct_states:,} states"
     return (
         f"{verdict}{why}, seed {answer.seed}. {seen.steps:,} steps, the longest walk {seen.depth:,}, {states}, "
-        f"{counted(seen.dead_ends, 'walk')} reached a dead end "
+        f"{counted(seen.dead_ends, 'walk')} ended within the limit of steps "
         f"({seen.seconds:.2f} s, compiled in {seen.compile_seconds:.2f} s)."
     )
 

@@ -32,6 +32,11 @@ def is_numeric(value: Any) -> bool:
     return all(type(item) is int for item in items_of(value))
 
 
+def has_zero(value: Any) -> bool:
+    """Whether a parameter's value is the number 0, or a tuple with one."""
+    return is_numeric(value) and 0 in items_of(value)
+
+
 def has_flags(value: Any) -> bool:
     """Whether a parameter's value is a tuple of bools."""
     return isinstance(value, tuple) and bool(value) and all(type(item) is bool for item in value)

@@ -5,9 +5,12 @@ enabled, and writes nothing, has a trivial proof even if no gang can ever start.
 with only such *idle* steps. Likewise, once a prover has seen an idle step, it must prove more: that each state which is
 not terminal has a step that changes it. Otherwise its answer for `deadlock_free` is UNKNOWN.
 
-A heartbeat that flips a flag is not idle, and hides a deadlock just as well. Its sign is a state from which no run
-reaches the spec's terminal condition. So the proof stands only if some run was seen to get there, and no such state was
-seen; see `unless_endless`.
+A heartbeat that flips a flag hides a deadlock just as well. If the spec declares an end, the steps of its `heartbeats`
+therefore count as idle, and the proof covers them at every size.
+
+Other endless steps, such as those of a retry, do affect the rest of the spec. Their sign is a state from which no run
+reaches the terminal condition, which induction cannot rule out. So the proof stands only if some run was seen to get
+there, and no such state was seen; see `unless_endless`.
 """
 
 from __future__ import annotations
@@ -21,8 +24,10 @@ from model.explore import Exploration
 from model.explore.coverage.endless import lost_end_warning, must_reach_its_end, unseen_end_warning
 from model.explore.coverage.idle import IdleConditions
 from model.explore.walks.ends import seen_ends
-from model.language import Machine, SpecError
+from model.language import Expr, Machine, Read, SpecError
+from model.language.terms.definitions import expressions_of
 from model.language.terms.properties import DEADLOCK_FREE
+from model.language.terms.walking import walk
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
 from model.prove.claims import Claim
@@ -33,8 +38,12 @@ from model.results.verdict import Outcome
 _STATES_TO_END: Final = 100_000
 """A fraction of a second. In a larger machine, random walks look for the end."""
 _ADVICE: Final = "say with require() when an action may fire, and with m.terminal where a run may end"
-ONLY_IDLE_STEPS: Final = f"in some states every step changes nothing, which hides a deadlock; {_ADVICE}"
-MAY_HIDE_DEADLOCK: Final = f"some steps change nothing, and it is not proved that they hide no deadlock; {_ADVICE}"
+ONLY_IDLE_STEPS: Final = (
+    f"in some states every step changes nothing or is only a heartbeat, which hides a deadlock; {_ADVICE}"
+)
+MAY_HIDE_DEADLOCK: Final = (
+    f"some steps change nothing or are only a heartbeat, and it is not proved that they hide no deadlock; {_ADVICE}"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,10 +56,32 @@ class IdleClaims:
     """Each has a step that is not idle."""
 
 
+def heartbeats(machine: Machine) -> set[str]:
+    """The actions that cannot bring the end nearer, if ``machine`` must reach one.
+
+    They write only variables that no terminal condition reads, and no action except one of them.
+    """
+    if not must_reach_its_end(machine):
+        return set()
+    left = list(machine.actions)
+    read = _variables_in(end.condition for end in machine.terminals)
+    while working := [action for action in left if any(update.variable.name in read for update in action.updates)]:
+        for action in working:
+            indices = (index for update in action.updates for index in update.indices)
+            picks = (pick.has_turn for stage in action.later_stages for pick in stage.picks)
+            read |= _variables_in([action.guard, *expressions_of(action.updates), *indices, *picks])
+        left = [action for action in left if all(action is not other for other in working)]
+    return {action.name for action in left}
+
+
+def _variables_in(roots: Iterable[Expr]) -> set[str]:
+    return {part.variable.name for part in walk(*roots) if isinstance(part, Read)}
+
+
 def idle_claims(program: Program, grounder: Grounder) -> IdleClaims:
     """The claims for ``program``. ``grounder`` must build its nodes in the graph of that program."""
     graph = program.graph
-    conditions = IdleConditions(program, grounder)
+    conditions = IdleConditions(program, grounder, also_idle=heartbeats(program.machine))
     cannot_move = graph.both([graph.no(program.terminal), conditions.no_step_moves])
     return IdleClaims(
         never_idles=Claim("no step is idle", "always", state=conditions.some_step_is_idle),
@@ -82,6 +113,8 @@ def unless_endless(
 
 def _at_given_sizes(machine: Machine, deadline: Deadline) -> list[HiddenDeadlock]:
     """Return the warnings of `check` if the machine is small, and otherwise those that random walks give."""
+    machine = machine.without_slips()
+    machine.properties = []  # whatever they say, the question is only whether each state can end
     try:
         explored = Exploration(machine, max_states=_STATES_TO_END, time_limit=deadline.left, stop=deadline.stop)
     except SpecError:  # a state is too large for the explorer

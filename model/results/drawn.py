@@ -8,10 +8,9 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from gangproof.output.text import counted
+from model.results.exclusion import Exclusion
 from model.results.json_types.sets import DrawsJson, SmallValuesJson, UndeclaredViolationJson
-from model.results.wording import format_values, listed, listed_briefly
-
-HOW_TO_COUNT = "To make that stuck run count, state how runs end, with `m.terminal` or a liveness property."
+from model.results.wording import format_values, listed
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,22 +31,9 @@ class UndeclaredViolation:
         return format_values({name: value for name, value in self.parameters.items() if name in self.needs})
 
     @property
-    def effect(self) -> str:
-        """What happens with them. It only "can" if other values must change too."""
-        if self.parameters.keys() - self.needs:
-            return f"{listed_briefly(self.properties)} can be violated"
-        return f"{listed_briefly(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated"
-
-    @property
-    def finding(self) -> str:
-        """What is violated, and where."""
-        values = format_values(self.parameters)
-        return f"{', '.join(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated with {values}"
-
-    @property
     def warning(self) -> str:
         """The finding for a caller that does not read the headline."""
-        return f"{self.finding}, but your spec does not declare such a value. To repeat it: {self.command}"
+        return f"{listed(self.properties)} can be violated with {self.cause}. To repeat it: {self.command}"
 
     def to_json(self) -> UndeclaredViolationJson:
         return {"properties": list(self.properties), "parameters": dict(self.parameters), "command": self.command}
@@ -70,7 +56,7 @@ class SmallValues:
     shared: tuple[str, ...] = ()
     """The parameters that may be a tuple, but have had one value for all elements."""
     violated: tuple[str, ...]
-    """The properties that do not hold in all sets. Such a violation may be a known one, or no fault."""
+    """The properties that do not hold in all sets. Beside a green answer, the spec marks those as known."""
 
     def extends(self, other: SmallValues) -> bool:
         """Whether it says all that ``other`` says."""
@@ -106,8 +92,6 @@ class SmallValues:
 class Exceptions:
     """What the draws have seen that changes no outcome, but without which a headline would claim too much."""
 
-    stuck_run: str = ""
-    """A sentence on a stuck run that does not count as a violation, because perhaps no gang fits there."""
     lacking: tuple[str, ...] = ()
     """The properties of the given set that the spec does not declare at some drawn one."""
     unhealed: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
@@ -123,8 +107,8 @@ class Draws:
     cut_short: int = 0
     not_drawn: Mapping[str, Any] = field(default_factory=dict)
     """The parameters that have one value in all drawn sets."""
-    remark: str | None = None
-    """A sentence on a stuck run that may be due to a cluster in which a gang does not fit."""
+    exclusion: Exclusion | None = None
+    """How to leave out the set of the leading fault, if it has an undeclared value or a gang may not fit there."""
     exceptions: Exceptions = field(default_factory=Exceptions)
     screened: int = 0
     """Further sets, which were searched without a full build of the spec."""
@@ -135,8 +119,9 @@ class Draws:
     ran_out_of: Literal["work", "sets"] | None = None
     """Why fewer sets were explored than asked for, unless a fault or an interruption is the reason."""
     undeclared: tuple[UndeclaredViolation, ...] = ()
+    """Those of the faults that need such a value. They count like the others."""
     further: tuple[str, ...] = ()
-    """The properties that only a draw violates, in a spec with a fault in a declared scope. That fault comes first."""
+    """The properties that are violated only at other drawn sets than that of the leading fault. They come last."""
     small_values: SmallValues | None = None
     """The largest box of small values in which every set was searched."""
     small_ranges: Mapping[str, str] = field(default_factory=dict)
@@ -161,7 +146,7 @@ class Draws:
             "explored": self.explored,
             "cut_short": self.cut_short,
             "not_drawn": list(self.not_drawn),
-            "remark": self.remark,
+            "remark": None if self.exclusion is None else f"{self.exclusion.advice} {self.exclusion.code}",
             "screened": self.screened,
             "reach": dict(self.reach),
             "ran_out_of": self.ran_out_of,

@@ -67,6 +67,8 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
 
     yield from cost_blocks(verdict.costs, shown_cost)
     yield from _closing(verdict, verbose=verbose)
+    if verdict.draws and verdict.draws.exclusion and told == verdict.leading_violation:
+        yield from verdict.draws.exclusion.blocks()
 
 
 def how_to_repeat(command: str) -> Section:
@@ -148,15 +150,10 @@ def _closing(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
     if not verbose and not is_out_of_date:
         yield all_properties(verdict.properties)
 
-    # Draws also try values that the spec's author may not have meant, such as 0. A violation there does not count.
-    ignored = verdict.draws.undeclared if verdict.draws else ()
-    if ignored:
-        yield Section("To see what the verdict ignores:", [Code(violation.command) for violation in ignored])
     if verdict.draws and verbose:
         yield Lines([draws_statistics(verdict.draws)])
     if verdict.audit.vacuity is not None:  # the option ``vacuity`` asks which properties notice deliberate faults
         yield from vacuity_blocks(verdict.audit.vacuity)
 
-    said_in_headline = [violation.warning for violation in ignored]
-    yield warning_lines(text for text in verdict.warnings if text not in said_in_headline)
+    yield warning_lines(verdict.warnings)
     yield changes_in_force(verdict.background.changes)  # what the cells of a notebook have done to the spec

@@ -57,6 +57,8 @@ def proof_blocks(result: Proved, *, verbose: bool) -> Iterator[Block]:
     if violated is not None:
         yield from run_blocks(violated, verbose=verbose)
         yield command_block(result)
+        if result.exclusion is not None:
+            yield from result.exclusion.blocks()
     yield from _properties(result, verbose=verbose)
     if family is not None:
         yield from slice_blocks(family, result.refinement)

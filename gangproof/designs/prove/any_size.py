@@ -4,8 +4,8 @@ A spec with a scheduling cycle goes to `cycles`, and any other to the prover for
 ``--any-size`` proves a *slice*, which is a simpler spec. That proof counts only if the design *refines* the slice:
 each of its steps is a step of the slice, or changes nothing there.
 
-A bare ``--any`` proves the main properties, but its searches also come across violations of others. A plain `check`
-would be red for those, so this answer is red too; `_is_fault` has the exceptions.
+The searches of a proof also come across violations of properties that it was not to prove. They make the answer red,
+unless the spec marks them as known or the user has selected other properties.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from gangproof.designs.excluding import exclusion_of
 from gangproof.designs.prove.certifying import made_now, with_certificate
 from gangproof.designs.prove.result import Proved
 from gangproof.designs.repeating import with_commands
@@ -25,9 +26,11 @@ from gangproof.runtime.errors import UsageError
 from model.language import Machine
 from model.language.terms.properties import DEADLOCK_FREE
 from model.parameters.smt.solving import OutOfTime
+from model.parameters.tuples import has_zero
 from model.prove.certificate.contents import Written
 from model.prove.hidden_deadlock import unless_endless
 from model.results.claimed import Claimed
+from model.results.exclusion import Exclusion
 from model.results.main_properties import theorem_of, why_unprovable
 from model.results.progress_lines import EarlyVerdict
 from model.results.proof import Proof
@@ -95,9 +98,9 @@ def _at_fixed_sizes(request: Request, names: Sequence[str]) -> Proved:
     proved = replace(proved, left_out=_unanswered(family.machine, proved))
     if request.certificate is None or made_before is None:
         return proved
-    # If the search has overruled every proof, `certify` refuses at once.
-    has_proof = any(verdict.outcome is Outcome.HOLDS for verdict in proved.properties)
-    return with_certificate(proved, request.certificate, made_before if has_proof else lambda: certify(proved))
+    # The certificate in hand must not claim what the search has overruled.
+    is_overruled = any(row.outcome is Outcome.HOLDS and not proved[row.name] for row in proof.properties)
+    return with_certificate(proved, request.certificate, (lambda: certify(proved)) if is_overruled else made_before)
 
 
 def _at_any_size(request: Request, names: Sequence[str]) -> Proved:
@@ -129,14 +132,17 @@ def _at_any_size(request: Request, names: Sequence[str]) -> Proved:
 
 def _as_result(request: Request, family: SpecFamily, proof: Proof) -> Proved:
     machine = family.machine
-    if request.is_about_whole_spec:
-        proof = _with_faults_beside(proof, machine)
+    if family.slice_ is not None:  # the slice has runs that the spec lacks, so these say nothing about the spec
+        proof = replace(proof, searched=replace(proof.searched, violated_beside=()))
+    if not request.only:
+        proof = _with_faults_beside(proof)
     proof = with_commands(proof, family.instance or request.instance, family)
     proof = with_warning_of_faults(proof, machine)
     proof = with_selection(machine, proof, request.only)
     return Proved(
         **fields_of(proof),
         family=family,
+        exclusion=_exclusion(request, proof),
         defaults=machine.defaults,
         changes=machine.changes_in_force,
         about=subject_of(machine),
@@ -144,27 +150,28 @@ def _as_result(request: Request, family: SpecFamily, proof: Proof) -> Proved:
     )
 
 
-def _with_faults_beside(proof: Proof, machine: Machine) -> Proof:
-    """Give a row of the answer to each fault that a search has found in a property which was not to be proved."""
-    faults = [violation for violation in proof.searched.violated_beside if _is_fault(violation, machine)]
-    others = [violation for violation in proof.searched.violated_beside if not _is_fault(violation, machine)]
-    searched = replace(proof.searched, violated_beside=tuple(others))
-    return replace(proof, claimed=(*proof.claimed, *faults), searched=searched)
+def _with_faults_beside(proof: Proof) -> Proof:
+    """Give a row of the answer to each violation of a property that was not to be proved, unless it is known."""
+    beside = proof.searched.violated_beside
+    faults = [violation for violation in beside if not violation.verdict.is_known]
+    known = tuple(violation for violation in beside if violation.verdict.is_known)
+    return replace(
+        proof,
+        claimed=(*proof.claimed, *faults),
+        left_out=tuple(name for name in proof.left_out if all(name != fault.verdict.name for fault in faults)),
+        searched=replace(proof.searched, violated_beside=known),
+    )
 
 
-def _is_fault(violation: Claimed, machine: Machine) -> bool:
-    """Whether the violation of a property that was not to be proved makes the answer red. If not, it is only named."""
-    verdict = violation.verdict
-    if verdict.is_known or verdict.trace is None:
-        return False
-    # The proof's search also tries gangs without pods, and clusters in which no gang fits so that actions go missing.
-    # The spec has claimed only its main properties for such values.
-    if verdict.missing_actions or (violation.found_by is not None and violation.found_by.has_zero):
-        return False
-    # A spec without a terminal condition does not say where its runs may end, so each end looks like a deadlock.
-    if verdict.name == DEADLOCK_FREE:
-        return bool(machine.terminals) or DEADLOCK_FREE in machine.main_marks
-    return True
+def _exclusion(request: Request, proof: Proof) -> Exclusion | None:
+    """How to leave out the set of the leading violation, if it has a 0 or a gang may not fit there."""
+    violation, given = proof.leading_violation, request.family.parameters
+    search = None if violation is None else proof[violation.name].found_by
+    if violation is None or search is None or request.family.slice_ is not None:
+        return None
+    zeros = [name for name, value in search.parameters.items() if has_zero(value) and not has_zero(given.get(name))]
+    instance = request.family.instance or request.instance
+    return exclusion_of(instance, violation.missing_actions, zeros, [{**given, **search.parameters}], [given])
 
 
 def _unanswered(machine: Machine, proof: Proof) -> tuple[str, ...]:

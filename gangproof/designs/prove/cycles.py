@@ -9,9 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from enum import Enum
 from typing import Any, Final
 
 from gangproof.designs.check.api import check
+from gangproof.designs.excluding import own_parameters
 from gangproof.designs.repeating import command_for_draws, command_for_ranges
 from gangproof.designs.specs import Instance
 from gangproof.runtime.arguments import value_text
@@ -92,8 +94,8 @@ def search_beyond(
     search = None
     if _is_worth_drawing(proof, unviolated, deadline):
         draws = _DRAWS_WITHOUT_PROOF if proof.any_size is None else _DRAWS
-        search = _draw(instance, unviolated, draws, deadline, tell)
-        proof = _with_violations(proof, search, fixed, deadline.spent)
+        search = _draw(_keeping_switches(instance, family), unviolated, draws, deadline, tell)
+        proof = _with_violations(proof, search, deadline.spent)
 
     answered = {row.name: row.outcome for row in proof.properties}
     of_liveness = [claim.name for claim in family.machine.properties if claim.kind.is_liveness]
@@ -111,7 +113,7 @@ def warnings_at_other_sizes(family: SpecFamily, *, deadline: Deadline, tell: Cal
     """Check `deadlock_free` at a few drawn sizes. This is for a spec without a cycle, which gets no other draws."""
     if family.instance is None or deadline.left == 0 or deadline.stop():
         return ()
-    instance = _keeping(family.instance, _fixed_parameters(family))
+    instance = _keeping_switches(_keeping(family.instance, _fixed_parameters(family)), family)
     return _draw(instance, [DEADLOCK_FREE], _DRAWS_FOR_AN_END, deadline, tell).warnings
 
 
@@ -178,13 +180,20 @@ def _keeping(instance: Instance, fixed: Mapping[str, object]) -> Instance:
     return instance.given([*instance.assignments, *added], values | instance.values) if added else instance
 
 
-def _with_violations(proof: Proof, search: Verdict, fixed: Mapping[str, object], seconds: float) -> Proof:
+def _keeping_switches(instance: Instance, family: SpecFamily) -> Instance:
+    """Give the bools and enums that a draw or a scope could change. They select a design that was not asked about."""
+    changed = {*own_parameters(instance), *(name for scope in family.machine.scopes for name in scope.parameters)}
+    switches = {
+        name: value for name, value in family.parameters.items() if name in changed and isinstance(value, bool | Enum)
+    }
+    return instance.given(keywords=switches | instance.values) if switches else instance
+
+
+def _with_violations(proof: Proof, search: Verdict, seconds: float) -> Proof:
     """A violation at any size overrules a proof at some. As in `check`, a faulty step counts whatever is selected."""
     rows = {claimed.verdict.name: claimed for claimed in proof.claimed}
     unselected: dict[str, Claimed] = {}
     for part in search.scopes:
-        if any(fixed.get(name, value) != value for name, value in part.scope.parameters.items()):
-            continue  # this scope changes a parameter that the user has not asked about
         coverage = part.verdict.coverage
         drawn: dict[str, Any] = dict(part.scope.parameters)
         found_by = Search(drawn, coverage.distinct_states, coverage.complete)

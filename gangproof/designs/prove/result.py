@@ -10,6 +10,7 @@ from gangproof.designs.prove.answer import proof_blocks
 from gangproof.designs.prove.json import prove_answer
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
+from model.results.exclusion import Exclusion
 from model.results.proof import Proof
 from specs._support.families import SpecFamily
 from specs._support.slices.check import SliceReport
@@ -40,6 +41,8 @@ class Proved(Answer, Proof):
     """For a proof at one size, the command for every size and value, if there is one."""
     beyond: BeyondProof | None = field(default=None, repr=False, compare=False)
     """For a spec with a scheduling cycle, whose proof has fixed sizes, the search at other sizes."""
+    exclusion: Exclusion | None = field(default=None, repr=False, compare=False)
+    """How to leave out the set of the leading violation, if the spec's author may not have meant it."""
     assumption: str = field(default="", repr=False)
     """The text of the option ``assume``."""
 

@@ -6,8 +6,9 @@ starts, and it holds. There are two signs of that:
 - A state is *stuck*: it is not terminal, and each of its steps leaves it as it is.
 - The spec declares where its runs end, with ``m.terminal``, and from some state no run gets there.
 
-A liveness property does not make the second sign needless: "each gang starts" holds if none can ever finish. But a
-violation of one shows the user a run that never ends, so the sign then adds nothing.
+A liveness property does not make the second sign needless: "each gang starts" holds if none can ever finish. A
+violation of one turns the answer red and shows a run that never ends, so a warning would only repeat it. But that
+is not so if the user has excused the violation, as known or by selecting other properties.
 
 Either sign may be meant, so it is a warning, which makes a green answer UNKNOWN. `audit` gives that warning for one
 set of parameter values. A search of many sets at once uses `Signs` to pick a set for such an audit.
@@ -84,9 +85,11 @@ def able_to_end(search: Search, end: Node, budget: Budget) -> Flags:
 
 
 def explains_a_missed_end(machine: Machine, violated: str) -> bool:
-    """Whether the ``violated`` property shows a deadlock, an invalid step, or a run that makes no progress."""
+    """Whether the ``violated`` property shows a deadlock, an invalid step, or a lack of progress that is not known."""
+    if violated in BUILT_IN:
+        return True
     progress = (claim for claim in machine.properties if claim.kind.is_liveness or claim.kind is PropertyKind.POSSIBLE)
-    return violated in BUILT_IN or any(claim.name == violated for claim in progress)
+    return violated not in machine.known_violations and any(claim.name == violated for claim in progress)
 
 
 def must_reach_its_end(machine: Machine) -> bool:

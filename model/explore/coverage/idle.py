@@ -6,6 +6,7 @@ of these fold to false. The others are evaluated in every state, so the counts a
 
 from __future__ import annotations
 
+from collections.abc import Container
 from dataclasses import dataclass
 from typing import Final
 
@@ -40,13 +41,20 @@ def idle_steps(search: Search, recovery: Recovery, budget: Budget) -> IdleSteps:
 
 
 class IdleConditions:
-    """When the steps of ``program`` are idle. ``grounder`` reads its cells."""
+    """When the steps of ``program`` are idle. ``grounder`` reads its cells.
 
-    def __init__(self, program: Program, grounder: Grounder) -> None:
+    Every step of the actions ``also_idle`` counts as idle.
+    """
+
+    def __init__(self, program: Program, grounder: Grounder, *, also_idle: Container[str] = ()) -> None:
         self._program: Final = program
         self._grounder: Final = grounder
         self._graph: Final = program.graph
-        self._unchanged: Final = {instance.number: self._nothing_changes(instance) for instance in program.instances}
+        always = {number for number, action in enumerate(program.machine.actions) if action.name in also_idle}
+        self._unchanged: Final = {
+            instance.number: self._graph.true if instance.action in always else self._nothing_changes(instance)
+            for instance in program.instances
+        }
         conditions = [
             (instance.action, self._graph.both([*instance.conjuncts, self._unchanged[instance.number]]))
             for instance in program.instances

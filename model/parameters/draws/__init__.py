@@ -10,6 +10,6 @@ invent one.
 - `screening` covers `batches` of sets around each nearby one, with one compiled `screen`.
 - `small_values` covers every small value, and is the only part that an answer of HOLDS trusts. `sampling` searches
   its box without a build for each set, and `parts` has the smaller boxes to which it falls back.
-- `faults` decides which stuck runs count, and `findings` keeps the best example of each. `shrinking` has Hypothesis
-  simplify a failing set, and `coverage` counts the others.
+- `faults` marks the stuck runs that are poor examples, and `findings` keeps the best one of each property.
+  `shrinking` has Hypothesis simplify a failing set, and `coverage` counts the others.
 """

@@ -1,11 +1,8 @@
-"""Decides which violations at a drawn point are faults, and which of those are the best examples.
+"""Marks the stuck runs that are poor examples of a fault.
 
 Nobody has chosen a drawn point, so it may be a cluster in which no gang fits, and in which every design is stuck. The
-sign of that is a *missing* action: one that fires at the given point, and nowhere at the drawn one.
-
-- A spec that states liveness or a terminal state has promised progress at every point that it accepts. Its stuck runs
-  are faults. Those with missing actions are poor examples, so they come after every other violation.
-- For any other spec, a stuck run with missing actions is no fault.
+sign of that is a *missing* action: one that fires at the given point, and nowhere at the drawn one. The spec accepts
+that point, so its violation counts like any other. But an answer shows it last, and the search goes on.
 """
 
 from __future__ import annotations
@@ -34,8 +31,3 @@ def with_missing_actions(
         else result
         for result in results
     )
-
-
-def promises_progress(machine: Machine) -> bool:
-    """Whether ``machine`` says how its runs must go on or end."""
-    return bool(machine.terminals) or any(claim.kind.is_liveness for claim in machine.properties)

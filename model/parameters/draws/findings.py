@@ -1,19 +1,17 @@
-"""Keeps the best example of each property that the draws have violated, and chooses those that the answer shows.
+"""Keeps the best example of each property that the draws have violated, and chooses the one that leads the answer.
 
-Some points have an *undeclared* value: a 0 or a switch that neither the defaults nor a scope has. The author may not
-have meant it, so a violation there is reported, but does not count. For example:
+Every violation counts, but some examples convince more than others. From best to worst:
 
-    quota=2             violates within_quota       counts
-    quota=0             violates within_quota       is reported only if nothing counts
-    preemption=false    violates no_starvation      is always reported, because a switch selects another design
+    quota=2             an ordinary set, in which every action fires
+    size=3 quota=2      a stuck run with missing actions, which `faults` explains
+    quota=0             an *undeclared* value: a 0 or a switch that neither the defaults nor a scope has
 
-Of two examples, the better one has no missing actions, which `faults` explains. Otherwise the first stays.
+The search goes on until it has an example of the first kind. Among equals, the first example stays.
 """
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -22,9 +20,6 @@ from model.parameters.draws.search import WORK_TO_SHRINK, DrawnSearch
 from model.parameters.points import Point
 from model.results.leading import MainProperty, leading_violation
 from model.results.verdict import PropertyVerdict
-
-_MAX_UNDECLARED: Final = 3
-"""A headline has room for so many violations that do not count, besides those of single switches."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +30,11 @@ class Fault:
     violation: PropertyVerdict
     undeclared: Sequence[str] = ()
 
+    @property
+    def weakness(self) -> tuple[bool, bool]:
+        """How poor an example it is. Less is better."""
+        return bool(self.undeclared), bool(self.violation.missing_actions)
+
 
 class Findings:
     """The faults that ``search`` has found. One of the ``main`` properties leads, if it is violated."""
@@ -42,90 +42,56 @@ class Findings:
     def __init__(self, search: DrawnSearch, main: Sequence[MainProperty]) -> None:
         self._search: Final = search
         self._main: Final = main
-        self._counted: Final[dict[str, Fault]] = {}
-        self._undeclared: Final[defaultdict[frozenset[str], dict[str, Fault]]] = defaultdict(dict)
-        """For each combination of flipped switches, because each is a design of its own."""
-
-    @property
-    def has_fault(self) -> bool:
-        """Whether a violation counts."""
-        return bool(self._counted)
+        self._best: Final[dict[str, Fault]] = {}
+        self._by_switch: Final[dict[str, Fault]] = {}
+        """A flipped switch selects another design, so the fault of one must not hide that of another."""
 
     @property
     def has_clear_fault(self) -> bool:
-        """Whether a violation counts and has no missing actions, so that no better example is needed."""
-        return any(not fault.violation.missing_actions for fault in self._counted.values())
+        """Whether there is an example that needs no better one."""
+        return any(not any(fault.weakness) for fault in self._best.values())
+
+    @property
+    def examples(self) -> list[Fault]:
+        """The best one of each property."""
+        return list(self._best.values())
 
     def could_improve(self, name: str, point: Point) -> bool:
         """Whether a violation of the property ``name`` at ``point`` could be the first or a better example."""
-        best = self._best_at(point).get(name)
-        return best is None or bool(best.violation.missing_actions)
+        at_best = bool(self._search.space.undeclared(point)), False
+        return name not in self._best or at_best < self._best[name].weakness
 
     def add(self, found: Found) -> None:
         """Keep each violation that is the first or a better example."""
-        best = self._best_at(found.point)
-        for violation in found.violations:
-            known = best.get(violation.name)
-            if known is None or (known.violation.missing_actions and not violation.missing_actions):
-                best[violation.name] = Fault(found, violation, self._search.space.undeclared(found.point))
+        undeclared = self._search.space.undeclared(found.point)
+        faults = [Fault(found, violation, undeclared) for violation in found.violations]
+        for fault in faults:
+            known = self._best.get(fault.violation.name)
+            if known is None or fault.weakness < known.weakness:
+                self._best[fault.violation.name] = fault
+        is_one_switch = len(undeclared) == 1 and undeclared[0] in self._search.space.switches
+        if faults and is_one_switch and len(found.search.parameters) == 1:
+            self._by_switch.setdefault(undeclared[0], self._leading(faults))
 
     def shown(self) -> tuple[Fault | None, list[Fault]]:
-        """Shrink and return the leading fault that counts, if there is one, and those that need undeclared values."""
-        switched = self._of_single_switches()
-        if (counted := self._leading(self._counted.values())) is not None:
-            # A 0 is likely to show the same fault again, but a flipped switch is another design.
-            return self._shrunk(counted, WORK_TO_SHRINK), switched
-        shrunk = [*switched, *self._others(switched)]
-        # Shrinking may show that a fault does not need its undeclared value after all.
-        needs_none = next((fault for fault in shrunk if not fault.undeclared), None)
-        return needs_none, [fault for fault in shrunk if fault.undeclared]
+        """Return the leading fault, shrunk, and one for each further property and each further switch."""
+        if not self._best:
+            return None, []
+        leading = self._shrunk(self._leading(self._best.values()))
+        others = [fault for switch, fault in self._by_switch.items() if switch not in leading.undeclared]
+        for fault in self._best.values():
+            if not any(fault.violation.name in other.found.violated for other in (leading, *others)):
+                others.append(fault)
+        return leading, others
 
-    def _best_at(self, point: Point) -> dict[str, Fault]:
-        undeclared = self._search.space.undeclared(point)
-        return self._undeclared[self._switches_in(undeclared)] if undeclared else self._counted
-
-    def _switches_in(self, names: Iterable[str]) -> frozenset[str]:
-        return frozenset(names).intersection(self._search.space.switches)
-
-    def _of_single_switches(self) -> list[Fault]:
-        """The leading fault of each switch that breaks a property by itself."""
-        found = []
-        for switches, faults in self._undeclared.items():
-            alone = (fault for fault in faults.values() if fault.found.search.parameters.keys() == switches)
-            if len(switches) == 1 and (first := self._leading(alone)):
-                found.append(first)
-        return found
-
-    def _others(self, named: Sequence[Fault]) -> Iterator[Fault]:
-        """Yield a few further faults, shrunk, that neither those ``named`` nor the earlier ones account for."""
-        shown = list(named)
-
-        def is_new(fault: Fault) -> bool:
-            switches = self._switches_in(fault.undeclared)
-            alike = (other for other in shown if self._switches_in(other.undeclared) <= switches)
-            return all(fault.violation.name not in other.found.violated for other in alike)
-
-        left = [
-            fault for switches in sorted(self._undeclared, key=len) for fault in self._undeclared[switches].values()
-        ]
-        for number in range(1, _MAX_UNDECLARED + 1):
-            left = list(filter(is_new, left))
-            if (first := self._leading(left)) is None:
-                return
-            left.remove(first)
-            # One changed parameter is simple enough. With more, the fault may not need the undeclared one.
-            is_simple = len(first.found.search.parameters) == 1
-            fault = first if is_simple else self._shrunk(first, WORK_TO_SHRINK / number)
-            if is_new(fault) or not fault.undeclared:
-                shown.append(fault)
-                yield fault
-
-    def _leading(self, faults: Iterable[Fault]) -> Fault | None:
+    def _leading(self, faults: Iterable[Fault]) -> Fault:
         candidates = list(faults)
-        first = leading_violation((fault.violation for fault in candidates), main=self._main)
-        return next((fault for fault in candidates if fault.violation is first), None)
+        least = min(fault.weakness for fault in candidates)
+        best = [fault for fault in candidates if fault.weakness == least]
+        first = leading_violation((fault.violation for fault in best), main=self._main)
+        return next((fault for fault in best if fault.violation is first), best[0])
 
-    def _shrunk(self, fault: Fault, work: float) -> Fault:
-        found = self._search.shrunk(fault.found, fault.violation, work)
+    def _shrunk(self, fault: Fault) -> Fault:
+        found = self._search.shrunk(fault.found, fault.violation, WORK_TO_SHRINK)
         (violation,) = (own for own in found.violations if own.name == fault.violation.name)
         return Fault(found, violation, self._search.space.undeclared(found.point))

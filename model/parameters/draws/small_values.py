@@ -158,6 +158,8 @@ class SmallValueSearch:
                     for name in needs.parameters:
                         del ranges[name]
                     continue
+                for numbers in found.rejected:  # a plain build notices if that is a crash
+                    self._search.built(self._space.widened().point(box.point(numbers)))
                 positions = [value.name for value in self._space.values if value.positions_in]
                 self._sampler = Sampler(Parts(box, positions), found, budget)
                 break

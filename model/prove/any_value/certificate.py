@@ -80,7 +80,11 @@ def certificate_of(proof: Proof, deadline: Deadline, tell: Tell, assumption: str
     proofs = proof.subject
     if not isinstance(proofs, Proofs) or all(verdict.outcome is not Outcome.HOLDS for verdict in proof.properties):
         raise NotCertified("nothing is proved by induction")
-    names = tuple(dict.fromkeys([*proofs.covered[0].proved, *NO_FAULT]))
+    # A search at other sizes may have overruled some of the proofs.
+    overruled = {verdict.name for verdict in proof.properties if verdict.outcome is not Outcome.HOLDS}
+    if faulty := [name for name in NO_FAULT if name in overruled]:
+        raise NotCertified(f"every proof rests on {faulty[0]}, which does not hold")
+    names = tuple(name for name in dict.fromkeys([*proofs.covered[0].proved, *NO_FAULT]) if name not in overruled)
     confirmed: list[OpenLayout] = []
     body: list[Part] = []
     lemmas = 0

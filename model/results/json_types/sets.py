@@ -69,10 +69,10 @@ class SmallValuesJson(TypedDict):
 class DrawsJson(TypedDict):
     """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
 
-    not_drawn names the parameters with one value in all of them. remark is about a stuck run that may be no fault.
+    not_drawn names the parameters with one value in all of them. remark says how to exclude the set of a fault.
     screened counts further sets, which were searched without a full build of the spec. reach has, for each sort whose
     size is drawn, the most elements that at least five complete searches have had, or else the given number. ran_out_of
-    says why fewer were explored than asked for. The undeclared violations do not change the verdict.
+    says why fewer were explored than asked for. undeclared has the faults that need a 0 or a flipped switch.
     """
 
     asked: int

@@ -58,6 +58,7 @@ PAIRWISE = (GATE, "all_(pods[k] + need[j] <= quota for k in Job)")
 PLAIN_RANGE = ("by_size(lambda: range(quota + 1))", "range(quota + 1)")
 MUST_START = ("require(~done[j])", "require(pods[j] > 0)")
 ONE_SIZE = ("int | tuple[int, ...]", "int")
+NO_EMPTY_GANG = ("    m.sort(", "    if size < 1:\n        raise ValueError\n    m.sort(")
 RECURS = [
     ("    @m.terminal\n    def all_done():\n        return all_(done[j] for j in Job)\n", ""),
     ("        done[j] = True\n", ""),
@@ -121,13 +122,26 @@ def test_the_draws_repeat_also_inside_a_test_of_hypothesis(edited):
     inside()
 
 
-def test_a_stuck_run_with_missing_actions_counts_only_if_the_spec_promises_progress(edited):
-    silent = gangproof.check(edited(MUST_START, ONE_SIZE, *RECURS), draws=10)
-    assert silent.outcome is Outcome.HOLDS
-    assert "deadlock_free" in silent.draws.remark
-    promised = gangproof.check(edited(MUST_START, ONE_SIZE), draws=10)
-    assert promised.outcome is Outcome.VIOLATED
-    assert promised.leading_violation.missing_actions == ("start", "leave")
+def excluding(result):
+    """The edit that follows the answer's advice."""
+    exclusion = result.exclusion if hasattr(result, "exclusion") else result.draws.exclusion
+    assert exclusion.line in str(result)
+    return "    m = Machine", f"    {exclusion.line}\n    m = Machine"
+
+
+@pytest.mark.parametrize("ending", [[], RECURS], ids=["with an end", "without"])
+def test_a_stuck_run_counts_until_the_suggested_line_excludes_it(edited, ending):
+    result = gangproof.check(edited(MUST_START, ONE_SIZE, *ending), draws=10)
+    assert result.outcome is Outcome.VIOLATED
+    assert result.leading_violation.missing_actions == ("start", "leave")
+    assert gangproof.check(edited(MUST_START, ONE_SIZE, *ending, excluding(result), NO_EMPTY_GANG), draws=10)
+
+
+def test_a_variation_gets_an_assumption_that_excludes_the_stuck_run(edited):
+    variation = "import gangproof\n\ndef same(**sizes):\n    return gangproof.vary(pool, **sizes)\n"
+    spec = edited(MUST_START, ONE_SIZE, NO_EMPTY_GANG, ("    return m\n", f"    return m\n{variation}")) + ":same"
+    assumption = gangproof.check(spec, draws=10).draws.exclusion.assumption
+    assert gangproof.check(spec, draws=10, assume=assumption)
 
 
 def test_the_search_goes_on_to_a_stuck_run_in_which_every_action_fires(edited):
@@ -162,22 +176,31 @@ UNSET = (GATE, f"({GATE}) | (need[j] <= 2 if quota == 0 else False)"), ("range(q
 @pytest.mark.parametrize(
     ("edits", "name", "value"), [(GATED, "is_checked", False), (UNSET, "quota", 0)], ids=["switch", "zero"]
 )
-def test_a_fault_that_needs_an_undeclared_value_is_named_but_counts_only_with_a_scope(
-    edited, capsys, edits, name, value
-):
+def test_a_fault_that_needs_an_undeclared_value_counts(edited, capsys, edits, name, value):
     spec = edited(*edits)
     status, told, _ = answer(capsys, "check", spec, "--draws", "30")
     (violation,) = told["draws"]["undeclared"]
-    assert (status, violation["properties"], violation["parameters"][name]) == (0, ["within_quota"], value)
+    assert (status, violation["properties"], violation["parameters"][name]) == (1, ["within_quota"], value)
     assert run(shlex.split(violation["command"])[1:]) == 1
-    with pytest.warns(UserWarning, match="within_quota"):
-        assert violation["command"] in str(assert_holds(spec, draws=30))
+    with pytest.raises(AssertionError, match="within_quota"):
+        assert_holds(spec, draws=30)
 
-    # The scope itself has no fault, so only the draws can find one.
-    scope = ("    return m\n", f'    m.scope("odd", "It has the value.", jobs=1, {name}={value})\n    return m\n')
-    counted = gangproof.check(edited(*edits, scope), draws=30)
-    assert counted.outcome is Outcome.VIOLATED
-    assert counted.scopes[-1].scope.name == "drawn"
+
+def test_the_suggested_line_excludes_a_zero(edited):
+    assert gangproof.check(edited(*UNSET, excluding(gangproof.check(edited(*UNSET), draws=10))), draws=10)
+
+
+def test_a_proof_counts_a_gang_without_pods_until_the_suggested_line_excludes_it(edited):
+    edit = GATE, f"({GATE}) | ~all_(need[k] > 0 for k in Job)"
+    proof = gangproof.prove(edited(edit), any_values=True)
+    assert proof.outcome is Outcome.VIOLATED
+    repaired = gangproof.prove(edited(edit, excluding(proof)), any_values=True)
+    assert repaired
+    assert not repaired.why_fixed
+
+
+def test_a_crash_at_a_zero_is_no_pass(edited):
+    assert gangproof.check(edited(("    m.sort(", "    8 // quota\n    m.sort(")), draws=10).outcome is Outcome.UNKNOWN
 
 
 def test_each_switch_that_breaks_a_property_is_named(edited):
@@ -242,8 +265,9 @@ def test_a_fault_in_few_small_sets_is_found(edited):
     assert sorted(result.scopes[-1].verdict.parameters["size"]) == [1, 2, 3, 3, 3, 3]
 
 
-def test_small_values_with_a_violation_that_does_not_count_are_not_said_to_hold(edited):
-    result = gangproof.check(edited(MUST_START, ONE_SIZE, *RECURS), draws=10)
+def test_small_values_with_a_known_violation_are_not_said_to_hold(edited):
+    known = ("    return m\n", '    return m.known_violation("deadlock_free")\n')
+    result = gangproof.check(edited(MUST_START, ONE_SIZE, *RECURS, known), draws=10)
     assert result.outcome is Outcome.HOLDS
     assert result.draws.small_values.violated == ("deadlock_free",)
 
@@ -310,7 +334,7 @@ def test_a_stop_between_the_scopes_and_the_draws_loses_no_verdict(edited, monkey
 
 
 def test_a_given_switch_is_not_flipped(edited):
-    assert gangproof.check(edited(*GATED), draws=5, is_checked=True).draws.undeclared == ()
+    assert gangproof.check(edited(*GATED), draws=5, is_checked=True)
 
 
 def test_only_searched_sets_are_counted(edited):
@@ -384,11 +408,10 @@ def test_a_number_that_cannot_be_open_is_searched_unless_it_is_given(edited, lim
         assert_holds(spec, any_values=True, quota=4)
 
 
-def test_a_proof_warns_of_a_stuck_run_that_it_does_not_count(edited):
+def test_a_proof_counts_a_stuck_run_at_a_number_that_cannot_be_open(edited):
     spec = edited(PLAIN_RANGE, MUST_START, ('need", Job, size', 'need", Job, (size, 3)[1]'), ONE_SIZE, *RECURS)
     proof = gangproof.prove(spec, any_values=True, only="deadlock_free")
-    assert proof.outcome is not Outcome.VIOLATED
-    assert any("deadlock_free" in warning for warning in proof.warnings)
+    assert proof.outcome is Outcome.VIOLATED
 
 
 def test_assert_holds_does_not_warn_of_a_property_that_was_left_out(edited):

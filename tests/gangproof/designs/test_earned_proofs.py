@@ -4,13 +4,17 @@ import pytest
 
 import gangproof
 from gangproof import Outcome
-from model.language import Machine, Sort, all_, by_size, count_, require, then
+from model.language import Machine, Sort, all_, by_size, count_, in_order, ite, require, sum_, then, when
 
 pytestmark = pytest.mark.extended
 
 
 class Job(Sort):
     """A gang."""
+
+
+class Queue(Sort):
+    """It has a quota."""
 
 
 def finishing(*, has_cycle: bool, beside: str = "", heartbeat: str = ""):
@@ -27,7 +31,7 @@ def finishing(*, has_cycle: bool, beside: str = "", heartbeat: str = ""):
             require(~done[j])
             if beside == "deadlock" or heartbeat in ("hides", "flips"):
                 require(all_(~done[k] for k in Job))
-            if heartbeat == "hides at large sizes":
+            if heartbeat.endswith("hides at large sizes"):
                 require(count_(done[k] for k in Job) < 40)
             if heartbeat == "flips, and hides at three jobs":
                 require(count_(done[k] for k in Job) < 2)
@@ -42,12 +46,6 @@ def finishing(*, has_cycle: bool, beside: str = "", heartbeat: str = ""):
             @m.action
             def beat():
                 pulse.next = ~pulse if heartbeat.startswith("flips") else pulse
-
-        if beside == "no end, but liveness":
-
-            @m.eventually(fairness=[m.progress()])
-            def ends(j: Job):
-                return done[j]
 
         if not beside.startswith("no end"):
 
@@ -74,7 +72,10 @@ def finishing(*, has_cycle: bool, beside: str = "", heartbeat: str = ""):
 
 
 @pytest.mark.parametrize("has_cycle", [False, True])
-@pytest.mark.parametrize(("beside", "name"), [("invariant", "nothing_is_done"), ("deadlock", "deadlock_free")])
+@pytest.mark.parametrize(
+    ("beside", "name"),
+    [("invariant", "nothing_is_done"), ("deadlock", "deadlock_free"), ("no end", "deadlock_free")],
+)
 def test_a_bare_proof_is_red_like_check_if_it_sees_another_property_fail(has_cycle, beside, name):
     spec = finishing(has_cycle=has_cycle, beside=beside)
     proof = gangproof.prove(spec, any_values=True)
@@ -86,7 +87,7 @@ def test_a_bare_proof_is_red_like_check_if_it_sees_another_property_fail(has_cyc
 
 @pytest.mark.parametrize(
     ("beside", "only"),
-    [("known", None), ("no end", None), ("no end, but liveness", None), ("invariant", "within_quota")],
+    [("known", None), ("no end", "within_quota"), ("invariant", "within_quota")],
 )
 def test_a_violation_that_the_spec_or_the_user_expects_leaves_the_proof_green(beside, only):
     proof = gangproof.prove(finishing(has_cycle=False, beside=beside), any_values=True, only=only)
@@ -111,6 +112,54 @@ def test_a_heartbeat_earns_no_proof_of_deadlock_freedom(has_cycle, options, hear
 def test_a_heartbeat_does_not_put_an_invariant_of_a_cycle_in_doubt():
     spec = finishing(has_cycle=True, heartbeat="hides")
     assert gangproof.prove(spec, any_values=True, only="within_quota").outcome is Outcome.HOLDS
+
+
+def test_a_flipping_heartbeat_hides_no_deadlock_at_sizes_that_are_not_drawn():
+    hiding = finishing(has_cycle=False, heartbeat="flips, and hides at large sizes")
+    assert gangproof.prove(hiding, only="deadlock_free", any_values=True).outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize("options", [{"any_size": True}, {"any_values": ["quota"]}], ids=str)
+def test_a_narrower_proof_counts_a_violation_too(options):
+    assert gangproof.prove(finishing(has_cycle=False, beside="deadlock"), **options).exit_status == 1
+
+
+def two_queues(size: tuple[int, ...] = (1, 2), queue: tuple[int, ...] = (0, 1), quota: int = 2) -> Machine:
+    """The cycle compares each gang alone with the quota of its queue. At the defaults, each queue has one gang."""
+    m = Machine("two_queues")
+    m.sort(Job, len(size), ordered=True)
+    m.sort(Queue, 2)
+    need, home = m.constant("need", Job, size), m.mapping("home", Job, Queue, queue)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    @m.action
+    def admit():
+        for j in in_order(Job):
+            with when(need[j] <= quota):
+                runs[j] = True
+
+    @m.terminal
+    def settled():  # intended
+        return count_(runs[j] for j in Job) >= 0
+
+    @m.always
+    def within_quota():
+        return all_(sum_(ite(runs[j] & (home[j] == q), need[j], 0) for j in Job) <= quota for q in Queue)
+
+    @m.always
+    def each_fits():
+        return all_(~runs[j] | (need[j] <= quota) for j in Job)
+
+    m.main(within_quota, each_fits)
+    return m
+
+
+def test_a_certificate_leaves_out_what_the_draws_have_violated(tmp_path):
+    proof = gangproof.prove(two_queues, any_values=True, certificate=tmp_path / "proof.smt2")
+    assert proof["within_quota"].outcome is Outcome.VIOLATED
+    assert proof.certificate.claims == ("each_fits",)
+    assert "within_quota" not in (tmp_path / "proof.smt2").read_text()
+    assert gangproof.verify_certificate(tmp_path / "proof.smt2", two_queues)
 
 
 def test_a_heartbeat_hides_no_deadlock_beyond_the_explored_states():

@@ -9,6 +9,7 @@ from gangproof import Between
 from gangproof.designs.check.draws import search_around
 from gangproof.designs.specs import Instance
 from gangproof.runtime.deadline import Deadline
+from gangproof.testing import assert_holds
 from model.explore.search.budget import OutOfMemory
 from model.explore.walks.ends import SeenEnds, seen_ends
 from model.language import Machine, Sort, all_, any_, require, weak
@@ -24,6 +25,7 @@ def pausing(*, resumes_below: int, claim: str | None = None):
     """Return a spec whose scheduler may pause. Before a job is done, it resumes only below the given quota.
 
     It may ``claim`` that the heart "beats", which holds in any case, or that the jobs "end".
+    With "known", it marks the second claim as a known violation.
     """
 
     def spec(jobs: int = 2, quota: int = 2) -> Machine:
@@ -63,12 +65,14 @@ def pausing(*, resumes_below: int, claim: str | None = None):
             def beats():
                 return beat
 
-        if claim == "end":
+        if claim in ("end", "known"):
 
             @m.possible
             def can_end():
                 return all_(done[j] for j in Job)
 
+        if claim == "known":
+            m.known_violation("can_end")
         return m
 
     return spec
@@ -106,6 +110,23 @@ def test_a_violation_that_shows_the_lost_end_needs_no_warning(quota):
     result = gangproof.check(pausing(resumes_below=3, claim="end"), quota=quota)
     assert result.outcome == "violated"
     assert hidden_deadlocks(result.warnings) == []
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("cover", [{"quota": 3}, {"quota": Between(1, 4)}, {"draws": 10}], ids=str)
+def test_a_violation_that_is_not_selected_hides_no_lost_end(cover):
+    spec = pausing(resumes_below=3, claim="end")
+    assert gangproof.check(spec, only="deadlock_free", **cover).outcome == "unknown"
+
+
+@pytest.mark.extended
+def test_a_violation_that_is_excused_earns_no_other_pass():
+    unselected, known = pausing(resumes_below=3, claim="end"), pausing(resumes_below=3, claim="known")
+    assert gangproof.check(known, draws=10).outcome == "unknown"
+    assert gangproof.prove(known, only="deadlock_free", quota=3).outcome == "unknown"
+    assert gangproof.sweep(unselected, {"quota": [3]}, only="deadlock_free", workers=1).exit_status == 3
+    with pytest.raises(AssertionError):
+        assert_holds(unselected, only=["deadlock_free"], quota=3)
 
 
 @pytest.fixture

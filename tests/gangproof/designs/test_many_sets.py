@@ -11,6 +11,7 @@ from gangproof import Between
 from gangproof.designs.sweeps import points
 from model.explore.coverage import audit
 from model.language import Machine, require
+from model.language.machine.out_of_date import Note
 
 COUNTER = """
 from model.language import *
@@ -109,7 +110,8 @@ def test_a_sweep_looks_for_a_hidden_deadlock_in_rows_of_an_earlier_release(tmp_p
         return gangproof.sweep(spec, {"size": [2, 3], "quota": [3]}, workers=1, results=tmp_path / "rows.jsonl")
 
     with monkeypatch.context() as earlier:
-        earlier.setattr(audit, "_hidden_deadlocks", lambda *_: [])
+        earlier.setattr(audit, "_lost_end", lambda *_: None)
+        earlier.setattr(audit, "stuck_warning", lambda _: Note(""))
         earlier.setattr(points, "present_release", lambda: "0.11.1")
         sweep()
     today = sweep()

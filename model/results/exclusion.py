@@ -1,0 +1,44 @@
+"""How to leave out the set of a violation, if the spec's author may not have meant it.
+
+A violation at a set that the checker has picked always counts. But that set may have a 0, a flipped switch, or a gang
+that cannot fit. Only the author knows whether the design is meant for it, so the answer shows what to write if not.
+"""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from gangproof.output.document import Block, Code, Lines, Section
+from model.results.wording import format_values, listed_briefly
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Exclusion:
+    """At most one of ``line``, ``assumption`` and ``switches`` is set."""
+
+    line: str = ""
+    """A statement for the spec's function, which raises ValueError for the set."""
+    assumption: str = ""
+    """A condition for ``--assume``, if the function is bundled or does not name the parameters."""
+    switches: Mapping[str, object] = field(default_factory=dict)
+    """The given values of the flipped switches. The draws leave a parameter alone if the command has its value."""
+    missing_actions: tuple[str, ...] = ()
+
+    @property
+    def advice(self) -> str:
+        """The words before `code`."""
+        if self.switches:
+            return "If your spec is not meant for that setting, add this to the command:"
+        how = "begin it with this line" if self.line else "give this as `assume`"
+        return f"If your spec is not meant for such values, {how}:"
+
+    @property
+    def code(self) -> str:
+        """What to write."""
+        return self.line or self.assumption or format_values(self.switches)
+
+    def blocks(self) -> Iterator[Block]:
+        """Yield the advice for an answer."""
+        sign = (
+            [f"In this set, {listed_briefly(self.missing_actions)} can never happen."] if self.missing_actions else []
+        )
+        yield Lines([*sign, Section(self.advice, [Code(self.code)])])
