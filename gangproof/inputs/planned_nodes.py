@@ -20,13 +20,12 @@ from reference.cluster import Cluster, Node
 from reference.cluster.distinct_nodes import HOSTNAME
 from reference.cluster.omissions import Omission
 from reference.cluster.settings.kueue import ResourceFlavor
+from reference.cluster.unstated import AMPLE
 from reference.cluster_tables.node_table import NodeTable
 from reference.errors import series
 from reference.manifests.quantity import is_gpu, kubernetes_quantity
 
 _USUAL_GPU: Final = "nvidia.com/gpu"
-_AMPLE: Final = {"cpu": "10000", "memory": "100Ti", "pods": "10000"}
-"""In a table, nodes do not limit what they do not state. A Node must state it, and no real machine has this much."""
 
 
 def with_planned_nodes(source: Input, nodes: object, columns: Mapping[str, str], system: str | None) -> list[str]:
@@ -68,10 +67,11 @@ def _gpu_name(cluster: Cluster) -> str:
 
 
 def _node_object(node: Node, gpu: str, labels: Mapping[str, str]) -> dict[str, object]:
-    stated = dict(kubernetes_quantity(gpu if name == "gpu" else name, amount) for name, amount in node.capacity.items())
+    capacity = {**AMPLE, **node.capacity}
+    stated = dict(kubernetes_quantity(gpu if name == "gpu" else name, amount) for name, amount in capacity.items())
     return {
         "apiVersion": "v1",
         "kind": "Node",
         "metadata": {"name": node.name, "labels": {HOSTNAME: node.name, **labels, **node.labels}},
-        "status": {"allocatable": {**_AMPLE, **stated}},
+        "status": {"allocatable": stated},
     }
