@@ -11,11 +11,13 @@ spec:
   cohortName: research
   namespaceSelector: {}
   resourceGroups:
-  - coveredResources: [nvidia.com/gpu]
+  - coveredResources: [nvidia.com/gpu, cpu, memory]
     flavors:
     - name: gpu
       resources:
       - {name: nvidia.com/gpu, nominalQuota: 24, borrowingLimit: 0}
+      - {name: cpu, nominalQuota: 192}
+      - {name: memory, nominalQuota: 1536Gi}
 ---
 apiVersion: kueue.x-k8s.io/v1beta2
 kind: LocalQueue
@@ -29,11 +31,13 @@ spec:
   cohortName: research
   namespaceSelector: {}
   resourceGroups:
-  - coveredResources: [nvidia.com/gpu]
+  - coveredResources: [nvidia.com/gpu, cpu, memory]
     flavors:
     - name: gpu
       resources:
       - {name: nvidia.com/gpu, nominalQuota: 24, borrowingLimit: 0}
+      - {name: cpu, nominalQuota: 192}
+      - {name: memory, nominalQuota: 1536Gi}
 ---
 apiVersion: kueue.x-k8s.io/v1beta2
 kind: LocalQueue

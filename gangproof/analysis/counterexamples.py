@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from gangproof.analysis.deadlocks import soft_holders
 from gangproof.analysis.regions import Found
 from gangproof.analysis.timeouts import past_timeouts
 from gangproof.analysis.verification.analysis import Analysis
@@ -14,7 +15,7 @@ from gangproof.analysis.verification.inventory import listed, prefixed, violatio
 from gangproof.analysis.verification.results import Holding, Violation
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import GangState, Reason, ReasonCode, total
-from reference.dynamics import Event, Gang, Model, State, variants
+from reference.dynamics import Event, Gang, Model, State, Timer, variants
 from reference.dynamics.deadlines import DEADLINE
 from reference.dynamics.workloads import SPARK
 from reference.errors import plural
@@ -37,6 +38,7 @@ def _starvation(analysis: Analysis, state: State, names: Sequence[str], budget: 
     reasons = {name: holding(state, name) for name in names}
     workloads = list(dict.fromkeys(state.gangs[name].workload for name in names if name in state.gangs))
     text, already = f"{listed(names)} {_FOREVER}", False
+    timeout = None
     if state.looping:
         text = f"{listed(sorted(state.looping))} can be evicted and placed again without end"
     elif all(reasons[name].code is ReasonCode.REJECTED and name not in state.gangs for name in names):
@@ -46,13 +48,16 @@ def _starvation(analysis: Analysis, state: State, names: Sequence[str], budget: 
     elif staged := _staged(analysis.model, state, workloads):
         text, already = staged, _is_in_snapshot(analysis, state, workloads, budget)
     elif analysis.model.timers(state):
-        text = _with_timeouts(analysis, state, names, budget)
+        text, timeout = _with_timeouts(analysis, state, names, budget)
         already = all(map(state.pods_of, workloads)) and _is_in_snapshot(analysis, state, workloads, budget)
-    return violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+    return replace(violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already), timeout=timeout)
 
 
-def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> str:
-    """Say which of these gangs a timeout lets start, which it fails, and which still wait."""
+def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> tuple[str, Timer | None]:
+    """Say which of these gangs a timeout lets start, which it fails, and which still wait.
+
+    Also return the first timeout, unless a gang still waits after all of them.
+    """
     timers = sorted(analysis.model.timers(state), key=lambda each: (each.remaining, each.gang))
     runs, freed = DefaultRuns(analysis.model, budget.share(analysis.effort)), set[str]()
     failing, candidates = {each.gang for each in timers if each.name == DEADLINE}, set(names)
@@ -66,18 +71,32 @@ def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budge
                 failing.update(candidates & later.failed.keys())
     except Exhausted:
         freed = candidates
+    waiting = set(names) - freed - failing
     fates = (
         (freed, f"may not start until a {timers[0].name} passes"),
-        (set(names) - freed - failing, _FOREVER),
+        (waiting, _FOREVER),
         (failing - freed, "can time out before starting"),
     )
-    return "; ".join(f"{listed(own)} {fate}" for some, fate in fates if (own := [n for n in names if n in some]))
+    text = "; ".join(f"{listed(own)} {fate}" for some, fate in fates if (own := [n for n in names if n in some]))
+    return text, None if waiting else timers[0]
+
+
+def _ending_timeout(model: Model, state: State, gangs: Collection[str]) -> Timer | None:
+    """Return the first timeout of a deadlock, if timeouts leave at most one of its workloads with a part.
+
+    A Soft gang does not give up at its timeout. It goes on pod by pod, and can deadlock again.
+    """
+    soft = soft_holders(state)
+    timers = [timer for timer in model.timers(state) if timer.gang in gangs and timer.gang not in soft]
+    staying = {state.gangs[name].workload for name in gangs} - {state.gangs[timer.gang].workload for timer in timers}
+    return min(timers, key=lambda timer: timer.remaining, default=None) if len(staying) <= 1 else None
 
 
 def reserved_node(analysis: Analysis, state: State, pair: Sequence[str]) -> Violation:
     """Describe a gang that holds a part while another reserves its node."""
     text = f"{pair[0]} can hold a part while {pair[1]} reserves the node that it needs"
-    return violation(analysis.cluster, text, {name: holding(state, name) for name in pair}, state.steps)
+    found = violation(analysis.cluster, text, {name: holding(state, name) for name in pair}, state.steps)
+    return replace(found, timeout=_ending_timeout(analysis.model, state, pair))
 
 
 def left_below(analysis: Analysis, state: State, reasons: Mapping[str, Reason]) -> Violation:
@@ -149,7 +168,8 @@ def deadlock(analysis: Analysis, state: State, workloads: Sequence[str], budget:
     text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
     text = _staged(analysis.model, state, workloads) or text
     found = violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
-    return replace(found, holdings={name: _holding_of(state.gangs[name]) for name in reasons})
+    holdings = {name: _holding_of(state.gangs[name]) for name in reasons}
+    return replace(found, holdings=holdings, timeout=_ending_timeout(analysis.model, state, reasons))
 
 
 def _holding_of(gang: Gang) -> Holding:

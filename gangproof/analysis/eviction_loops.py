@@ -60,8 +60,11 @@ def _submit_one_by_one(facts: Facts) -> None:
             state = model.next_state(model.next_state(state, Action(Event.ARRIVE, (name,))), Action(Event.CYCLE))
 
 
-def eviction_loops(facts: Facts) -> tuple[EvictionLoop, ...]:
-    """Return the loops of the runs so far, the present ones first. Those that share a gang count as one."""
+def eviction_loops(facts: Facts, *, with_endings: bool = True) -> tuple[EvictionLoop, ...]:
+    """Return the loops of the runs so far, the present ones first. Those that share a gang count as one.
+
+    Without ``with_endings``, no change that ends a loop is looked for.
+    """
     looping, found = facts.present().looping, list[EvictionLoop]()
     _submit_one_by_one(facts)
     if not facts.model.loops:
@@ -74,7 +77,7 @@ def eviction_loops(facts: Facts) -> tuple[EvictionLoop, ...]:
     endings = _Endings(facts)
     for loop in sorted(met, key=lambda each: (not is_present(each), bool(each.condition), each.gangs)):
         if all(set(loop.gangs).isdisjoint(each.gangs) for each in found):
-            ending = endings.first(loop, met[loop])
+            ending = endings.first(loop, met[loop]) if with_endings else _Ending()
             found.append(EvictionLoop(loop.gangs, is_present(loop), loop.condition, ending.change, ending.gave_up))
     return tuple(found)
 

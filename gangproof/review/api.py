@@ -117,7 +117,7 @@ def review_cluster(
             changed = replace(changed, after=review) if changed else None
     breaking = review.draws.breaking if review.draws else None
     if fixes is not None and review.fixes is not None:
-        _write_fixes(review, Path(fixes), breaking.settings.found if breaking else None)
+        _write_fixes(review, Path(fixes), review.draws.setting if review.draws else None)
     if workload is not None and breaking:
         write_directory(Path(workload), {"workload.yaml": breaking.yaml})
     if output is not None:

@@ -151,7 +151,9 @@ def _properties(before: Review, after: Review) -> Iterator[Change]:
             is_regression = check.outcome is Outcome.VIOLATED and was_sound and harms
             yield Change("property", question.value, was, now, check.summary, is_regression)
         elif check.is_drawn or old[question].is_drawn:
-            continue  # each side has workloads of its own, so their gangs cannot be compared
+            # Each side has workloads of its own, so their gangs cannot be compared. How long a flaw lasts can be.
+            if question.value == _worse_drawn_flaw(before, after):
+                yield Change("property", question.value, was, "violated for longer", check.summary, True)
         elif spread := next(_new_violations(old[question], check, blocked), None):
             yield Change("property", question.value, was, "violated for more", spread.summary, True)
 

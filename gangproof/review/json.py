@@ -198,24 +198,28 @@ def _setting_steps(setting: TriedSetting) -> list[str]:
 
 _SETTING = View(
     "TriedSetting",
-    "Changes of the configuration, tried with new draws. remaining is what one of those still shows, or empty.",
-    "changes prices cautions tried undecided remaining instructions.diff",
+    "Changes of the configuration, tried with new draws. remaining is what one of those still shows, or empty.\n"
+    "stopped lists the ordinary work that no longer starts, and waits has the change in its waiting time.",
+    "changes prices cautions tried undecided remaining stopped waits instructions.diff",
     steps=_setting_steps,
 )
 _BREAKING = View(
     "Breaking",
-    "The smallest workload that was found with the worst flaw, which is a question or eviction_loop.",
-    "flaw summary gangs",
+    "The smallest workload that was found with the worst flaw, which is a question or eviction_loop.\n"
+    "timeout_seconds is null unless a timeout ends the deadlock or the wait.",
+    "flaw summary timeout_seconds timeout_name gangs",
     setting=At("settings.found", _SETTING),
     refuted=each("settings.refuted", _SETTING),
     settings_timed_out="settings.timed_out",
     settings_gave_up="settings.gave_up",
     untried="settings.untried",
+    workaround="settings.workaround",
 )
 _DRAWS = View(
     "Draws",
     "The test with drawn workloads. passed is no proof, so it leaves the verdict of each check unknown.",
-    "outcome seed tried kind undecided unreached why_unknown",
+    "outcome seed tried kind undecided unreached refused_requests why_unknown",
+    admitting_setting=At("admitting_setting", _SETTING),
     breaking=At("breaking", _BREAKING),
 )
 _REVIEW = View(

@@ -9,6 +9,7 @@ from typing import Final
 
 from reference.cluster import VCORE, Caveat, Reason, Resources
 from reference.dynamics.events import Event, Step
+from reference.dynamics.scheduler import Timer
 
 __all__ = ["Event", "Question", "Result", "Step", "Verdict", "Verification", "Violation"]
 
@@ -72,6 +73,8 @@ class Violation:
     """Whether the snapshot is already in the bad state."""
     holdings: Mapping[str, Holding] = field(default_factory=dict)
     """In a deadlock, what each gang holds."""
+    timeout: Timer | None = None
+    """For a deadlock or a wait that does not last for ever, the first of the timeouts that end it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,9 +10,11 @@ reserve half of that maximum.
 | gangs, manifests | A drawn gang, and the objects that a user would submit for it |
 | tenants, pools | Who may submit gangs, and which pods fit their nodes and limits |
 | drawing | The workloads to try |
+| flaws | What a workload can show, the worst first |
 | judge | The verdicts of one workload, from the same reader and verifier as a plain review |
 | search | Tries the workloads, and shrinks the worst |
 | settings | Tries the usual remedies against new draws |
+| ordinary | Plays a service, small jobs and gangs before and after a remedy |
 | api, results, answer | Joins the result with the review of the input |
 
 This is a test. It finds no flaw that needs other gangs than these, so it never gives HOLDS.

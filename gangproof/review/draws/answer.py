@@ -17,7 +17,15 @@ from gangproof.output.document import (
     Table,
 )
 from gangproof.output.text import counted, to_text
-from gangproof.review.draws.results import Breaking, BreakingGang, Draws, DrawsOutcome, SettingSearch, TriedSetting
+from gangproof.review.draws.results import (
+    Breaking,
+    BreakingGang,
+    Draws,
+    DrawsOutcome,
+    SettingSearch,
+    TriedSetting,
+    Waits,
+)
 from gangproof.runtime.files import write_text
 from reference.errors import one_line, series
 
@@ -31,16 +39,28 @@ _NOT_DRAWN: Final = (
 def draws_headline(draws: Draws) -> Headline:
     """Answer whether a workload breaks the configuration."""
     if draws.breaking:
-        gangs = [_in_words(gang) for gang in draws.breaking.gangs]
-        takes = f"{len(gangs)} gangs that each start alone" if len(gangs) > 1 else "one gang"
-        return Headline(one_line(f"VIOLATED: {draws.breaking.summary}. It takes {takes}: {series(gangs)}."))
+        return Headline(one_line(_violated(draws.breaking)))
     if draws.outcome is DrawsOutcome.PASSED:
         tried = counted(draws.tried, "drawn workload")
-        if undecided := sum(undecided.workloads for undecided in draws.undecided):
-            tried += f" ({undecided:,} undecided)"
         gaps = f", but none had a gang in {series(draws.unreached, _LISTED)}" if draws.unreached else ""
         return Headline(one_line(f"PASSED: no violation in {tried}{gaps}. That is a test, and no proof."))
     return Headline(one_line(f"UNKNOWN: a workload may or may not break this configuration: {draws.why_unknown}."))
+
+
+def _violated(breaking: Breaking) -> str:
+    flaw = breaking.summary
+    if breaking.timeout_seconds is not None:
+        flaw += f" (the {breaking.timeout_name}, {_duration(breaking.timeout_seconds)})"
+    gangs = [_in_words(gang) for gang in breaking.gangs]
+    takes = f"{len(gangs)} gangs that each start alone" if len(gangs) > 1 else "one gang"
+    return f"VIOLATED: {flaw}. It takes {takes}: {series(gangs)}."
+
+
+def _duration(seconds: int) -> str:
+    minutes, rest = divmod(seconds, 60)
+    if not (minutes and rest):
+        return counted(rest, "second") if rest else counted(minutes, "minute")
+    return f"{counted(minutes, 'minute')} {counted(rest, 'second')}"
 
 
 def _in_words(gang: BreakingGang) -> str:
@@ -54,11 +74,14 @@ def workload_blocks(breaking: Breaking) -> Iterator[Block]:
     head = ("service or gang" if any(gang.is_service for gang in breaking.gangs) else "gang", "in", "pods", "of")
     rows = [(gang.name, gang.place, gang.pods, gang.pod, gang.priority_class or "none") for gang in breaking.gangs]
     yield Table((*head, "priority"), rows) if has_classes else Table(head, [row[:-1] for row in rows])
+    as_users = [gang for gang in breaking.gangs if gang.submit_with]
+    yield Lines([one_line(f"Submit {gang.name} with kubectl {gang.submit_with}") for gang in as_users])
     yield Details("The manifests of this workload", lambda: [Code(breaking.yaml)])
 
 
 def setting_blocks(search: SettingSearch, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the setting that removes the flaw with its price, or else say why there is none."""
+    unsafe = [tried for tried in search.refuted if tried.stopped]
     if search.found:
         yield setting_sentence(search.found)
         yield from search.found.instructions.blocks()
@@ -66,16 +89,21 @@ def setting_blocks(search: SettingSearch, *, verbose: bool = False) -> Iterator[
         yield Hint("The time ran out before a setting that removes it was found", command="--time-limit gives it more")
     elif search.gave_up:
         yield "The search gave up at its limit of trials, so a setting that removes it may exist."
+    elif unsafe:
+        yield "No setting that was tried removes it safely."
     elif search.refuted:
         yield "No setting that was tried was shown to remove it."
     else:
         yield "None of the usual settings applies to it."
     if not search.found:
         yield from search.untried
+    refuted = [*unsafe, *(tried for tried in search.refuted if not tried.stopped)]
+    shown = refuted if verbose else [] if search.found else refuted[:_LISTED]
+    yield Lines(list(map(_refutation, shown)))
+    if search.workaround:
+        yield Labelled("What to do instead", search.workaround)
     if not (search.found or search.timed_out):
         yield Hint(command="To search for changes of the jobs, review their manifests with --fixes DIR")
-    shown = search.refuted if verbose else () if search.found else search.refuted[:_LISTED]
-    yield Lines([Labelled("Tried", one_line(f"{_changes(tried)}. {_failure(tried)}")) for tried in shown])
 
 
 def setting_sentence(setting: TriedSetting) -> Block:
@@ -91,12 +119,27 @@ def setting_sentence(setting: TriedSetting) -> Block:
     sentences = [f"{_changes(setting)}.", result]
     if setting.undecided:
         sentences.append(f"Whether it remains is undecided in {setting.undecided:,} more.")
-    if setting.prices:
-        sentences.append(f"Price: {'; '.join(setting.prices)}.")
+    if setting.waits:
+        sentences.append(f"{_played_work(setting.waits)} that started without it still starts.")
+        sentences.append(f"Price: {'; '.join([_change_of_wait(setting.waits), *setting.prices])}.")
     sentences += [f"Caution: {caution}" for caution in setting.cautions]
     is_probable = setting.is_sure and not setting.undecided
     label = "This setting probably removes it" if is_probable else "This setting may remove it"
     return Labelled(label, one_line(" ".join(sentences)))
+
+
+def _played_work(waits: Waits) -> str:
+    if waits.is_own_work:
+        return "All work of the input"
+    return "In a simulation with a service, small jobs and gangs in each queue, all work"
+
+
+def _change_of_wait(waits: Waits) -> str:
+    condition = f"with jobs of {_duration(waits.job_seconds)}"
+    if waits.after == waits.before:
+        return f"{condition}, the mean wait stays at {_duration(waits.before)}"
+    verb = "rises" if waits.after > waits.before else "falls"
+    return f"{condition}, the mean wait {verb} from {_duration(waits.before)} to {_duration(waits.after)}"
 
 
 def write_setting(setting: TriedSetting, directory: Path, name: str) -> None:
@@ -109,14 +152,29 @@ def _changes(setting: TriedSetting) -> str:
     return ", and ".join(setting.changes)
 
 
-def _failure(setting: TriedSetting) -> str:
-    if setting.remaining:
-        return f"Then {setting.remaining}."
-    return f"Then {setting.undecided:,} of {counted(setting.tried, 'workload')} are undecided."
+def _refutation(setting: TriedSetting) -> Block:
+    if setting.stopped:
+        result = f"work that started before no longer starts, such as {setting.stopped[0]}"
+    else:
+        undecided = f"{setting.undecided:,} of {counted(setting.tried, 'workload')} are undecided"
+        result = setting.remaining or undecided
+    return Labelled("Not safe" if setting.stopped else "Tried", one_line(f"{_changes(setting)}. Then {result}."))
+
+
+def _refusal_blocks(draws: Draws) -> Iterator[Block]:
+    if not draws.refused_requests:
+        return
+    resources = " or ".join(sorted({name for names in draws.refused_requests.values() for name in names}))
+    text = f"there is no quota for a pod that requests {resources}. The drawn pods leave that request out."
+    yield Labelled(one_line(f"No ordinary pod starts in {series(draws.refused_requests, _LISTED)}"), text)
+    if setting := draws.admitting_setting:
+        yield setting_sentence(setting)
+        yield from setting.instructions.blocks()
 
 
 def coverage_blocks(draws: Draws, cluster: str, *, verbose: bool = False) -> Iterator[Block]:
     """Yield what was tried for the ``cluster``, which is given in words, and what was undecided or left out."""
+    yield from _refusal_blocks(draws)
     lines: list[Block] = []
     if draws.tried and (verbose or not draws.breaking):
         lines += [

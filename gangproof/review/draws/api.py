@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
@@ -9,6 +10,7 @@ from typing import Final
 
 from gangproof.analysis.arrivals import Arrivals
 from gangproof.analysis.editing.source import Source
+from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.profiles.registry import profile_of
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.analysis.verification.budget import OutOfTime, time_limited, time_share
@@ -16,16 +18,17 @@ from gangproof.output.text import counted
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
 from gangproof.review.draws.drawing import Drawer
-from gangproof.review.draws.gangs import DrawnGang, Workload
-from gangproof.review.draws.judge import Flaw, Judge, Judgement, status_of
+from gangproof.review.draws.flaws import Flaw
+from gangproof.review.draws.gangs import Workload
+from gangproof.review.draws.judge import Judge, Judgement, status_of
 from gangproof.review.draws.pools import nodes_for_users
 from gangproof.review.draws.results import Breaking, BreakingGang, Draws, DrawsOutcome, Undecided
-from gangproof.review.draws.search import Shrinker, Tally, try_workloads
+from gangproof.review.draws.search import Shrinker, Tally, try_workloads, with_longer_searches
 from gangproof.review.draws.settings import SettingsTrials
 from gangproof.review.fixes.parts import Part
 from gangproof.review.overview import with_unit
-from reference.cluster import Application, Cluster
-from reference.cluster.amounts import show
+from reference.cluster import Application, Cluster, User
+from reference.cluster.amounts import resource_name, show
 from reference.errors import series
 
 _NOT_TESTED: Final = "no workload was tried"
@@ -80,7 +83,7 @@ class _Test:
         self._count = count or max(_USUAL_DRAWS, self._drawer.basic_count + _FURTHER_DRAWS)
 
     def added_to(self, review: Review) -> Review:
-        tally = try_workloads(self._judge, self._drawer, self._count)
+        tally = with_longer_searches(self._judge, try_workloads(self._judge, self._drawer, self._count))
         draws = self._draws(tally)
         smallest = None
         if tally.worst:
@@ -88,8 +91,12 @@ class _Test:
                 workload = Shrinker(self._judge, self._drawer, tally.worst, tally.witnesses[tally.worst]).smallest()
             smallest = self._judge.judgement(workload)
             draws = replace(draws, breaking=self._breaking(tally.worst, workload))
+        elif self._drawer.refused_gangs:
+            draws = replace(draws, admitting_setting=self._trials(Flaw.NEVER_STARTS).for_ordinary_pods())
         checks = tuple(self._check(check, tally, smallest) for check in review.checks)
-        loops = (*review.loops, *(smallest.loops if smallest else ()))
+        loops = review.loops
+        if smallest and draws.breaking:
+            loops += tuple(_with_ending(loop, draws.breaking) for loop in smallest.loops)
         lasting = tuple(result for result in review.lasting if result.violations)
         caveats = review.caveats if review.subject.has_gangs else self._files.cluster.caveats  # nothing is placed
         caveats = tuple(dict.fromkeys((*caveats, *(caveat for check in checks for caveat in check.result.caveats))))
@@ -102,8 +109,8 @@ class _Test:
             return own
         if smallest and question in smallest.results and smallest.results[question].violations:
             return Check(smallest.results[question], smallest.cluster, own.system, is_drawn=True)
-        if workload := tally.witnesses.get(Flaw(question.value)):
-            gangs = series(self._in_words(gang) for gang in workload)
+        if flaw := next((flaw for flaw in Flaw if flaw.question is question and flaw in tally.witnesses), None):
+            gangs = series(map(self._drawer.in_words, tally.witnesses[flaw]))
             result = Result(question, Verdict.VIOLATED, f"by another workload: {gangs}")
             return replace(own, result=result, is_drawn=True)
         if smallest:
@@ -113,15 +120,12 @@ class _Test:
         if tally.unknown[question]:
             summary += f", {len(tally.unknown[question]):,} of them undecided"
         # Where other checks leave the test inconclusive, one that was always decided has still passed.
-        is_complete = bool(tally.tried) and not tally.timed_out and self._has_enough_draws(tally)
-        has_passed = tally.is_conclusive or (is_complete and not tally.unknown[question])
+        has_passed = tally.is_complete and not (tally.unknown[question] or self._drawer.refused_requests)
         return _instead_of_holding(own, summary, has_passed=has_passed)
 
-    def _has_enough_draws(self, tally: Tally) -> bool:
-        return not tally.untested or self._count >= self._drawer.basic_count
-
     def _draws(self, tally: Tally) -> Draws:
-        outcome = DrawsOutcome.PASSED if tally.is_conclusive else DrawsOutcome.UNKNOWN
+        has_passed = tally.is_complete and not (tally.undecided or self._drawer.refused_requests)
+        outcome = DrawsOutcome.PASSED if has_passed else DrawsOutcome.UNKNOWN
         outcome = DrawsOutcome.VIOLATED if tally.witnesses else outcome
         commonest_first = sorted(tally.reasons.values(), key=len, reverse=True)
         return Draws(
@@ -131,6 +135,9 @@ class _Test:
             kind="; ".join(self._kind(tally.tried)) if tally.tried else "",
             undecided=tuple(Undecided(workloads=len(reasons), reason=reasons[0]) for reasons in commonest_first),
             unreached=self._drawer.unreached | self._unreached_nodes(),
+            refused_requests={
+                title: tuple(map(resource_name, names)) for title, names in self._drawer.refused_requests.items()
+            },
             why_unknown=self._why_unknown(tally) if outcome is DrawsOutcome.UNKNOWN else "",
         )
 
@@ -148,12 +155,14 @@ class _Test:
             return f"{_OUT_OF_TIME} after {len(tally.tried):,} of {counted(self._count, 'workload')}"
         if not tally.tried:
             return "no drawn gang starts even when it is alone"
-        if tally.is_mostly_undecided:
+        if refusing := self._drawer.refused_requests:
+            return f"no ordinary pod starts in {series(refusing, 3)}"
+        if tally.undecided:
             return f"{len(tally.undecided):,} of {counted(len(tally.tried), 'drawn workload')} were undecided"
         places = series(dict.fromkeys(pool.allowance.title for pool in tally.untested), 3)
-        if not self._has_enough_draws(tally):
+        if self._count < self._drawer.basic_count:
             return f"it takes {self._drawer.basic_count:,} draws to test {places} too"
-        return f"every workload was undecided for one kind of pod in {places}"
+        return f"no two gangs could be drawn for one kind of pod in {places}"
 
     def _kind(self, workloads: list[Workload]) -> Iterator[str]:
         """Describe what was in fact tried."""
@@ -187,21 +196,38 @@ class _Test:
                 pod=with_unit(gang.pod.resource, gang.pod.size),
                 priority_class=gang.priority_class,
                 is_service=gang.is_service,
+                submit_with=_impersonation(gang.tenant.user),
             )
             gangs.append(row)
-        trials = SettingsTrials(self._files, self._judge, flaw, self._new_drawer, self._count)
+        timeout = next((violation.timeout for violation in judgement.violations(flaw)), None)
         return Breaking(
-            flaw=flaw.value,
+            flaw=flaw.code,
             rank=flaw.rank,
             summary=flaw.text,
+            timeout_seconds=timeout.seconds if timeout else None,
+            timeout_name=timeout.name if timeout else "",
             gangs=tuple(gangs),
             manifests=tuple(self._judge.manifests(workload)),
-            settings=trials.search(workload),
+            settings=self._trials(flaw).search(workload),
         )
 
-    def _in_words(self, gang: DrawnGang) -> str:
-        pod = with_unit(gang.pod.resource, gang.pod.size)
-        return f"{counted(gang.count, 'pod')} of {pod} in {self._drawer.title_of(gang)}"
+    def _trials(self, flaw: Flaw) -> SettingsTrials:
+        return SettingsTrials(self._files, self._judge, flaw, self._new_drawer, self._count)
+
+
+def _impersonation(user: User | None) -> str:
+    """YuniKorn's admission controller records who has submitted a pod, and lets no manifest claim another user."""
+    if user is None:
+        return ""
+    return shlex.join([f"--as={user.name}", *(f"--as-group={group}" for group in user.groups)])
+
+
+def _with_ending(loop: EvictionLoop, breaking: Breaking) -> EvictionLoop:
+    """Only a setting that was tested with new draws and on ordinary work is named as the end of a drawn loop."""
+    search = breaking.settings
+    if search.found and (breaking.flaw == Flaw.LOOP.code or not search.found.remaining):
+        return replace(loop, ends_with=", and ".join(search.found.changes))
+    return replace(loop, gave_up=search.gave_up or search.timed_out)
 
 
 def _without_gangs(source: Source) -> Source:

@@ -1,8 +1,9 @@
 """Chooses the workloads to try.
 
 Flaws lie at limits. So first each pool gets two basic workloads: its largest gang meets the largest of a neighbouring
-queue, and then a copy of itself. After those, half of the workloads follow a few more patterns. The other half is
-random, but also prefers sizes at a limit: the maximum, the share, one pod more, or what the other gangs leave.
+queue, and then a copy of itself. In one more basic workload, every queue submits its largest gang at once. After those,
+half of the workloads follow a few more patterns. The other half is random, but also prefers sizes at a limit: the
+maximum, the share, one pod more, or what the other gangs leave.
 """
 
 from __future__ import annotations
@@ -15,10 +16,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from gangproof.output.text import counted
 from gangproof.review.draws.gangs import DrawnGang, PodShape, Tenant, Workload
 from gangproof.review.draws.judge import Judge
 from gangproof.review.draws.pools import Pool, pools_of
 from gangproof.review.draws.tenants import Allowance, allowances, priority_classes
+from gangproof.review.overview import with_unit
 from reference.cluster import MEMORY, VCORE, Application, Constraints
 from reference.manifests import System
 
@@ -26,8 +29,10 @@ _MIN_POD_LIMIT: Final = 8
 """A gang has at most one pod for each node, which bounds the cost of a draw. On few nodes it may have this many."""
 _CROWD: Final = 6
 """The number of equal gangs that fill a limit far above the nodes, such as a generous ResourceQuota."""
-_MAX_GANGS: Final = 12
-"""The most gangs in the one workload in which all tenants submit at once."""
+_MAX_EXAMPLES: Final = 12
+"""The most shapes of the input's gangs that each meet a copy of themselves."""
+_ORDINARY_REQUESTS: Final = ((), (MEMORY,), (VCORE,), (VCORE, MEMORY))
+"""What a pod may have to leave out of its requests before a queue admits it, the least first."""
 _ATTEMPTS: Final = 200
 """After this many workloads in a row that are not new, a small configuration has no more."""
 
@@ -43,6 +48,10 @@ class Drawer:
         self._classes = priority_classes(judge)
         self._largest: dict[tuple[Tenant, PodShape], int] = {}
         self.pools: list[Pool] = []
+        self.refused_requests: dict[str, tuple[str, ...]] = {}
+        """By title, the queues that admit no pod with a request of CPUs or of memory, with those resources."""
+        self.refused_gangs: dict[str, DrawnGang] = {}
+        """For each of those queues, a gang of one ordinary pod."""
         tenants, self.unreached = allowances(judge)
         """Why no gang starts in a queue or a namespace, by its title."""
         for allowance in tenants:
@@ -52,6 +61,8 @@ class Drawer:
         self._allowances = {pool.allowance.tenant: pool.allowance for pool in self.pools}
         self.distinct_pools = list({_likeness(pool): pool for pool in self.pools}.values())
         """One of each set of pools that differ only in a namespace without rules of its own."""
+        self.submitters = list({_submitter(pool): pool for pool in reversed(self.pools)}.values())[::-1]
+        """The first pool of each queue and user."""
         self.examples = list(dict.fromkeys(filter(None, map(self._like, examples))))
         volcano = judge.source.cluster.settings.volcano
         self._promises_reclaim = judge.system is System.VOLCANO and volcano is not None and "reclaim" in volcano.actions
@@ -61,13 +72,30 @@ class Drawer:
         why = "no node that it may use has room for a pod within its limits"
         for pool in pools_of(allowance, self._judge.source.cluster):
             why = self._judge.obstacle(self._gang(pool, pool.pods[-1], 1))
-            if not why:
-                self.pools.append(pool)
+            self._add_pool(pool)
         self.unreached.setdefault(allowance.title, why)
+
+    def _add_pool(self, pool: Pool) -> None:
+        """A queue that refuses ordinary requests cannot pass. Pods without them may still show another flaw."""
+        for refused in _ORDINARY_REQUESTS:
+            if pool.pods[0].resource in refused:
+                continue
+            admitted = pool.without(refused)
+            if not self._judge.obstacle(self._gang(admitted, admitted.pods[-1], 1)):
+                self.pools.append(admitted)
+                if refused:
+                    self.refused_requests.setdefault(pool.allowance.title, refused)
+                    self.refused_gangs.setdefault(pool.allowance.title, self._gang(pool, pool.pods[-1], 1))
+                return
 
     def title_of(self, gang: DrawnGang) -> str:
         """Return the queue or the namespace of a gang, as the answer names it."""
         return self._allowances[gang.tenant].title
+
+    def in_words(self, gang: DrawnGang) -> str:
+        """Return, for example, ``2 pods of 8 GPUs in queue vision``."""
+        pods = f"{counted(gang.count, 'pod')} of {with_unit(gang.pod.resource, gang.pod.size)} in {self.title_of(gang)}"
+        return f"a service with {pods}" if gang.is_service else pods
 
     def workloads(self, first: Iterable[Workload] = ()) -> Iterator[Workload]:
         """Yield different workloads, until no new one is found. Those of ``first`` that are fair come first."""
@@ -91,7 +119,17 @@ class Drawer:
     @property
     def basic_count(self) -> int:
         """The most workloads that it takes until each pool has had its basic ones."""
-        return 2 * len(self.distinct_pools)
+        return 2 * len(self.distinct_pools) + 1
+
+    @property
+    def largest_gangs(self) -> list[DrawnGang]:
+        """The largest gang of each pool that starts alone."""
+        return [self.at_limit(pool) for pool in self.distinct_pools]
+
+    @property
+    def highest_class(self) -> str:
+        """The priority class of urgent work, or an empty string."""
+        return self._classes[-1]
 
     def is_fair(self, workload: Workload) -> bool:
         """Return whether a violation would be the fault of the configuration.
@@ -113,9 +151,11 @@ class Drawer:
 
     def _basic_workloads(self) -> Iterator[Workload]:
         for pool in self.distinct_pools:
-            largest = self._at_limit(pool)
-            yield largest, self._at_limit(self._neighbour(pool))
+            largest = self.at_limit(pool)
+            yield largest, self.at_limit(self._neighbour(pool))
             yield largest, largest
+            if pool is self.distinct_pools[0]:
+                yield tuple(map(self.at_limit, self.submitters))
 
     def _further_workloads(self) -> Iterator[Workload]:
         """Patterns take turns with random workloads, which never end."""
@@ -126,24 +166,23 @@ class Drawer:
             yield self._random_workload()
 
     def _patterns(self) -> Iterator[Workload]:
-        everyone = list({pool.allowance.queue: pool for pool in self.pools}.values())[:_MAX_GANGS]
         for pool in self.pools:
             yield from self._patterns_of(pool, self._neighbour(pool))
             if pool is self.pools[0]:
-                yield tuple(self._at_limit(other, other.share) for other in everyone)
-                yield from ((example, example) for example in self.examples[:_MAX_GANGS])
+                yield tuple(self.at_limit(other, other.share) for other in self.submitters)
+                yield from ((example, example) for example in self.examples[:_MAX_EXAMPLES])
 
     def _patterns_of(self, pool: Pool, neighbour: Pool) -> Iterator[Workload]:
-        largest, smallest_pod = self._at_limit(pool), pool.pods[-1]
+        largest, smallest_pod = self.at_limit(pool), pool.pods[-1]
+        if len(self._classes) > 1:
+            yield from self._with_priorities(pool, neighbour)
         # Each is just above its part, if the two divide the nodes by weight.
         weights = pool.allowance.weight + neighbour.allowance.weight
-        yield tuple(self._at_limit(own, own.maximum * own.allowance.weight // weights + 1) for own in (pool, neighbour))
+        yield tuple(self.at_limit(own, own.maximum * own.allowance.weight // weights + 1) for own in (pool, neighbour))
         # Small pods on every node leave no node whole, although the quotas fit.
         spread = self._gang(pool, smallest_pod, min(len(pool.free), self._most(pool, smallest_pod)))
         rest = sum(room.amount(smallest_pod.resource) for room in neighbour.free) - spread.size
-        yield spread, self._at_limit(neighbour, min(rest, neighbour.share or rest))
-        if len(self._classes) > 1:
-            yield from self._with_priorities(pool, neighbour)
+        yield spread, self.at_limit(neighbour, min(rest, neighbour.share or rest))
         if self._promises_reclaim:
             yield replace(largest, is_service=True), self._gang(neighbour, neighbour.pods[0], 1)
         if pool.allowance.tenant.namespace in self._judge.source.cluster.quota_namespaces:
@@ -154,14 +193,17 @@ class Drawer:
         middle = self._classes[(len(self._classes) - 1) // 2]
         # One urgent pod needs only a part of what its victim holds.
         urgent = replace(self._gang(pool, pool.pods[0], 1), priority_class=highest)
-        yield replace(self._at_limit(pool), priority_class=lowest), urgent
+        yield replace(self.at_limit(pool), priority_class=lowest), urgent
+        # A scheduler may turn that pod away while the quota is full. Here the quota has room, but no node does.
+        if pod := pool.awkward_pod:
+            yield replace(self._gang(pool, pod, self._most(pool, pod)), priority_class=lowest), urgent
         # Two borrow, and one stays within its share, so each may have a reason to preempt the next.
         pod = neighbour.pods[0]
         within_share = self._gang(neighbour, pod, min(neighbour.share // pod.size, self._most(neighbour, pod)))
         yield (
-            replace(self._at_limit(pool), priority_class=highest),
+            replace(self.at_limit(pool), priority_class=highest),
             replace(within_share, priority_class=lowest),
-            replace(self._at_limit(neighbour), priority_class=middle),
+            replace(self.at_limit(neighbour), priority_class=middle),
         )
 
     def _neighbour(self, pool: Pool) -> Pool:
@@ -178,7 +220,7 @@ class Drawer:
 
         return max(following, key=closeness)
 
-    def _at_limit(self, pool: Pool, amount: int = 0) -> DrawnGang:
+    def at_limit(self, pool: Pool, amount: int = 0) -> DrawnGang:
         """Return the largest gang, or one of about ``amount``. It has several pods if it can, and as few as it can."""
         amount = amount or pool.maximum
         for pod in pool.pods:
@@ -259,6 +301,10 @@ class Drawer:
             tolerations=rules.tolerations,
         )
         return self._gang(pool, pod, role.max_pods)
+
+
+def _submitter(pool: Pool) -> object:
+    return pool.allowance.title, pool.allowance.tenant.user
 
 
 def _likeness(pool: Pool) -> object:

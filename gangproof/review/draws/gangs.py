@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Collection
+from dataclasses import dataclass, replace
 
 from reference.cluster import Resources, Toleration, User
 
@@ -37,6 +38,11 @@ class PodShape:
     def size(self) -> int:
         """Its request of the main resource."""
         return self.request.amount(self.resource)
+
+    def without(self, resources: Collection[str]) -> PodShape:
+        """Return the pod without its requests of these resources."""
+        kept = {name: amount for name, amount in self.request.items() if name not in resources}
+        return replace(self, request=Resources(kept))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

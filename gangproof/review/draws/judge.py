@@ -6,21 +6,21 @@ such as the optimum and the outlooks, is left out: it costs about ten times as m
 
 from __future__ import annotations
 
-import enum
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.profiles.registry import default_policy
-from gangproof.analysis.verification import Question, Result, Verdict, verify
+from gangproof.analysis.verification import Question, Result, Verdict, Violation, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import OutOfTime, time_left
 from gangproof.analysis.verification.runs import cause_of
+from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload, gang_name
 from gangproof.review.draws.manifests import Manifest, manifests_of
-from reference.cluster import Cluster, GangStatus, Settings
+from reference.cluster import Cluster, GangStatus
 from reference.manifests import System
 from reference.parsing.roots import value_field
 
@@ -28,37 +28,13 @@ _STATES: Final = 60
 """Enough for the likely runs, which find nearly all violations. 1,000 states cost up to six times as much."""
 _STATES_PER_POD: Final = 3
 """Where a ResourceQuota refuses pods, the creation of each is a step of its own."""
-_WITNESS_WORK: Final = 20_000
-"""The states of a witness, times its pods and nodes: a few seconds. Three small gangs that preempt need about 1,000."""
+_STATES_PER_GANG: Final = 15
+"""A workload with more than four gangs has longer runs, since each gang arrives, is placed and finishes."""
+_LONG_SEARCH_WORK: Final = 20_000
+"""The states of a longer search, times its pods and nodes: a few seconds.
 
-
-class Flaw(enum.Enum):
-    """What a workload can show, the worst first. Except for the loop, the values are those of ``Question``."""
-
-    DEADLOCK = "no_deadlock"
-    LOOP = "eviction_loop"
-    NEVER_STARTS = "every_gang_can_start"
-    BELOW_MINIMUM = "gangs_keep_minimum"
-    QUOTA = "quotas_honoured"
-
-    @property
-    def rank(self) -> int:
-        """0 for the worst."""
-        return list(Flaw).index(self)
-
-    @property
-    def text(self) -> str:
-        """What goes wrong, as a clause."""
-        return _TEXTS[self]
-
-
-_TEXTS: Final = {
-    Flaw.DEADLOCK: "gangs can deadlock",
-    Flaw.LOOP: "gangs can evict each other in a loop",
-    Flaw.NEVER_STARTS: "a gang can be left waiting, even after all other jobs have finished",
-    Flaw.BELOW_MINIMUM: "a gang can run below its minimum",
-    Flaw.QUOTA: "a quota can be exceeded",
-}
+Three small gangs that preempt need about 1,000 states.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -72,24 +48,25 @@ class Judgement:
     @property
     def flaws(self) -> list[Flaw]:
         """What it shows, the worst first."""
-        found = [Flaw(question.value) for question, result in self.results.items() if result.violations]
-        if self.loops:
-            found.append(Flaw.LOOP)
-        return sorted(found, key=lambda flaw: flaw.rank)
+        return [flaw for flaw in Flaw if (self.loops if flaw is Flaw.LOOP else self.violations(flaw))]
+
+    def violations(self, flaw: Flaw) -> list[Violation]:
+        """Return the violations that show this flaw."""
+        question = flaw.question
+        if question is None or question not in self.results:
+            return []
+        return [violation for violation in self.results[question].violations if Flaw.of(question, violation) is flaw]
 
 
 class Judge:
     """Keeps its answers, because drawing and shrinking meet the same gangs again. It raises OutOfTime when late.
 
-    ``source`` has no gangs but services. ``adjust`` changes its settings in a way for which we have no patch.
-    ``witnesses`` are the workloads that a changed configuration is meant to mend. They get a longer search, because a
-    change that leaves them undecided counts for little.
+    ``source`` has no gangs but services. ``witnesses`` are the workloads that a changed configuration is meant to mend.
+    They get the longer search, because a change that leaves them undecided counts for little.
     """
 
-    def __init__(
-        self, source: Source, adjust: Callable[[Settings], Settings] | None = None, witnesses: Collection[Workload] = ()
-    ) -> None:
-        self.source, self._adjust, self._witnesses = source, adjust, witnesses
+    def __init__(self, source: Source, witnesses: Collection[Workload] = ()) -> None:
+        self.source, self._witnesses = source, witnesses
         self.system = System(source.cluster.system)
         self._obstacles: dict[DrawnGang, str] = {}
         self._judgements: dict[Workload, Judgement] = {}
@@ -107,8 +84,6 @@ class Judge:
             raise OutOfTime
         source = self.source.changed((), more=map(value_field, self.manifests(workload)))
         cluster = replace(source.cluster, taken_at=None)  # the gangs are new, and have not waited since the snapshot
-        if self._adjust:
-            cluster = replace(cluster, settings=self._adjust(cluster.settings))
         return replace(source, cluster=cluster)
 
     def obstacle(self, gang: DrawnGang) -> str:
@@ -136,19 +111,24 @@ class Judge:
 
     def judgement(self, workload: Workload) -> Judgement:
         """Return the verdicts and the eviction loops of a workload."""
-        if workload not in self._judgements:
-            analysis = self._analysis(workload)
-            results = self._verified(analysis, self.questions, self._states_for(workload))
-            loops = eviction_loops(analysis)
-            self._judgements[workload] = Judgement(cluster=analysis.cluster, results=results, loops=loops)
-        return self._judgements[workload]
+        if workload in self._judgements:
+            return self._judgements[workload]
+        if workload in self._witnesses:
+            return self.after_longer_search(workload)
+        return self._judged(workload, _usual_states(workload))
 
-    def _states_for(self, workload: Workload) -> int:
-        if workload not in self._witnesses:
-            return _STATES
+    def after_longer_search(self, workload: Workload) -> Judgement:
+        """Judge a workload with more states. That judgement takes the place of an earlier one."""
         cluster = self.source.cluster
         size = len(cluster.nodes) + len(cluster.running) + sum(gang.count for gang in workload)
-        return max(_WITNESS_WORK // size, _STATES)
+        return self._judged(workload, max(_LONG_SEARCH_WORK // size, _usual_states(workload)))
+
+    def _judged(self, workload: Workload, states: int) -> Judgement:
+        analysis = self._analysis(workload)
+        results = self._verified(analysis, self.questions, states)
+        loops = eviction_loops(analysis, with_endings=False)
+        self._judgements[workload] = Judgement(cluster=analysis.cluster, results=results, loops=loops)
+        return self._judgements[workload]
 
     def _analysis(self, workload: Workload) -> Analysis:
         cluster = self.source_with(workload).cluster
@@ -163,6 +143,10 @@ class Judge:
         if found.timed_out and not any(result.verdict is Verdict.VIOLATED for result in found.results):
             raise OutOfTime
         return {result.question: result for result in found.results}
+
+
+def _usual_states(workload: Workload) -> int:
+    return max(_STATES, _STATES_PER_GANG * len(workload))
 
 
 def status_of(cluster: Cluster, position: int) -> GangStatus | None:

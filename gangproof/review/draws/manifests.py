@@ -14,7 +14,7 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue import GROUP as KUEUE
 from reference.manifests.yunikorn.labels import DOMAIN as YUNIKORN
-from reference.manifests.yunikorn.users import USER_INFO
+from reference.manifests.yunikorn.users import SUBMITTER
 
 type Manifest = dict[str, Any]
 
@@ -22,6 +22,8 @@ _IMAGE: Final = "busybox:1.37"
 _COMMAND: Final = ("sleep", "300")
 """Long enough to watch the gangs meet in a test cluster."""
 _ROLE: Final = "worker"
+_NOBODY: Final = 65534
+"""The user of the container. The image's own is root."""
 
 
 def manifests_of(workload: Workload, system: System, index: Index) -> list[Manifest]:
@@ -58,28 +60,30 @@ def _for_kueue(name: str, gang: DrawnGang, index: Index) -> Manifest:
         labels[f"{KUEUE}/priority-class"] = template["spec"].pop("priorityClassName")
     if gang.pod.asks_for_topology:
         template["metadata"] = {"annotations": {f"{KUEUE}/podset-unconstrained-topology": "true"}}
-    job = _job(name, gang, template)
-    job["metadata"]["labels"] = labels
-    job["spec"]["suspend"] = True
-    return job
+    workload = _workload(name, gang, template)
+    workload["metadata"]["labels"] = labels
+    if not gang.is_service:
+        workload["spec"]["suspend"] = True
+    return workload
 
 
 def _for_yunikorn(name: str, gang: DrawnGang) -> Manifest:
     """The style is Hard, because a Soft gang asks to run in part after its timeout."""
     tenant = gang.tenant
     group = {"name": _ROLE, "minMember": gang.count, "minResource": _quantities(gang.pod), **_node_rules(gang.pod)}
-    annotations = {
+    of_gang = {
         f"{YUNIKORN}task-group-name": _ROLE,
         f"{YUNIKORN}task-groups": json.dumps([group]),
         f"{YUNIKORN}schedulingPolicyParameters": "gangSchedulingStyle=Hard",
     }
+    annotations = {} if gang.is_service else of_gang
     if tenant.user:
-        annotations[USER_INFO] = json.dumps({"user": tenant.user.name, "groups": tenant.user.groups})
+        annotations[SUBMITTER] = json.dumps({"user": tenant.user.name, "groups": tenant.user.groups})
     labels = {"applicationId": name}
     if tenant.queue:
         labels["queue"] = tenant.queue
     template = _template(gang, schedulerName="yunikorn")
-    return _job(name, gang, {"metadata": {"labels": labels, "annotations": annotations}, **template})
+    return _workload(name, gang, {"metadata": {"labels": labels, "annotations": annotations}, **template})
 
 
 def _volcano_job(name: str, gang: DrawnGang) -> Manifest:
@@ -89,21 +93,17 @@ def _volcano_job(name: str, gang: DrawnGang) -> Manifest:
 
 
 def _volcano_service(name: str, gang: DrawnGang) -> list[Manifest]:
-    template = _template(gang, schedulerName="volcano", restartPolicy="Always")
-    metadata = {"labels": {"app": name}, "annotations": {"scheduling.k8s.io/group-name": name}}
+    metadata = {"annotations": {"scheduling.k8s.io/group-name": name}}
     group = {"queue": gang.tenant.queue, "minMember": gang.count, **_priority(gang)}
-    deployment = {
-        "replicas": gang.count,
-        "selector": {"matchLabels": {"app": name}},
-        "template": {"metadata": metadata, **template},
-    }
     return [
         _object("scheduling.volcano.sh/v1beta1", "PodGroup", name, gang.tenant, group),
-        _object("apps/v1", "Deployment", name, gang.tenant, deployment),
+        _deployment(name, gang, {"metadata": metadata, **_template(gang, schedulerName="volcano")}),
     ]
 
 
 def _for_kube_scheduler(name: str, gang: DrawnGang) -> list[Manifest]:
+    if gang.is_service:
+        return [_deployment(name, gang, _template(gang))]
     group = {"schedulingPolicy": {"gang": {"minCount": gang.count}}, **_priority(gang)}
     return [
         _object("scheduling.k8s.io/v1beta1", "PodGroup", name, gang.tenant, group),
@@ -116,6 +116,21 @@ def _object(version: str, kind: str, name: str, tenant: Tenant, spec: Manifest) 
     return {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec}
 
 
+def _workload(name: str, gang: DrawnGang, template: Manifest) -> Manifest:
+    return _deployment(name, gang, template) if gang.is_service else _job(name, gang, template)
+
+
+def _deployment(name: str, gang: DrawnGang, template: Manifest) -> Manifest:
+    metadata = template.get("metadata", {})
+    labels = {**metadata.get("labels", {}), "app": name}
+    spec = {
+        "replicas": gang.count,
+        "selector": {"matchLabels": {"app": name}},
+        "template": {"metadata": {**metadata, "labels": labels}, "spec": template["spec"]},
+    }
+    return _object("apps/v1", "Deployment", name, gang.tenant, spec)
+
+
 def _job(name: str, gang: DrawnGang, template: Manifest) -> Manifest:
     spec = {"completionMode": "Indexed", "parallelism": gang.count, "completions": gang.count, "template": template}
     return _object("batch/v1", "Job", name, gang.tenant, spec)
@@ -124,9 +139,27 @@ def _job(name: str, gang: DrawnGang, template: Manifest) -> Manifest:
 def _template(gang: DrawnGang, **fields: object) -> Manifest:
     """Requests and limits are both stated, because a ResourceQuota or a LimitRange may ask for either."""
     resources = {"requests": _quantities(gang.pod), "limits": _quantities(gang.pod)}
-    container = {"name": "main", "image": _IMAGE, "command": list(_COMMAND), "resources": resources}
-    spec = {"restartPolicy": "Never", **fields, **_priority(gang), **_node_rules(gang.pod), "containers": [container]}
+    container = {
+        "name": "main",
+        "image": _IMAGE,
+        "command": list(_COMMAND),
+        "resources": resources,
+        "securityContext": _restricted(),
+    }
+    restart = "Always" if gang.is_service else "Never"
+    spec = {"restartPolicy": restart, **fields, **_priority(gang), **_node_rules(gang.pod), "containers": [container]}
     return {"spec": spec}
+
+
+def _restricted() -> Manifest:
+    """Every pod meets the strictest Pod Security level, because a cluster's default level is not in its manifests."""
+    return {
+        "allowPrivilegeEscalation": False,
+        "capabilities": {"drop": ["ALL"]},
+        "runAsNonRoot": True,
+        "runAsUser": _NOBODY,
+        "seccompProfile": {"type": "RuntimeDefault"},
+    }
 
 
 def _priority(gang: DrawnGang) -> Manifest:

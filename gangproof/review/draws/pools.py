@@ -5,7 +5,7 @@ that has a quota of CPUs, and may use nodes without accelerators, has both kinds
 
 Each pod also requests CPUs and memory in proportion, as real ones do: without them all nodes tie, and a scheduler that
 spreads pods would not be seen to. For example, on nodes with 8 GPUs and 96 cores, pods have 8 GPUs and 48 cores, 4 and
-24, 2 and 12, or 1 and 6.
+24, 2 and 12, or 1 and 6. If the description of the nodes leaves out their CPUs or memory, a pod has one core or 1Gi.
 
 Pods tolerate the taints of their nodes. They select nodes only to choose one of Kueue's flavors.
 """
@@ -13,7 +13,7 @@ Pods tolerate the taints of their nodes. They select nodes only to choose one of
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Final
@@ -23,6 +23,7 @@ from gangproof.review.draws.tenants import Allowance
 from gangproof.systems.remedies.setting import unit_of
 from reference.cluster import MEMORY, VCORE, Cluster, Constraints, Node, Resources, Taint, TaintEffect, Toleration
 from reference.cluster.settings.kueue import KueueSettings, QueueSpec
+from reference.cluster.unstated import is_unstated
 
 _ACCELERATOR: Final = re.compile(r"gpu|.*/.*(gpu|tpu|npu|xpu|mlu|dcu|mig-|neuron|gaudi|ascend|i915).*", re.IGNORECASE)
 _MAX_DEVICES: Final = 64
@@ -34,6 +35,8 @@ _SHARE_OF_NODE: Final = Fraction(1, 2)
 """Of a node's CPUs and memory, what the pod with all its accelerators requests. Those are then all that it lacks."""
 _FINE_UNITS: Final = {VCORE: 10, MEMORY: 2**20}
 """For a request below one core or one Gi."""
+_AWKWARD_SHARE: Final = Fraction(3, 4)
+"""A node has room for only one pod of this size, and the rest of it is too small for a larger one."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -43,6 +46,8 @@ class Pool:
     allowance: Allowance
     pods: tuple[PodShape, ...]
     """The largest first."""
+    awkward_pod: PodShape | None
+    """A pod that leaves a quarter of each node free, so that the quotas show room which a whole-node pod cannot use."""
     nodes: frozenset[str]
     free: tuple[Resources, ...]
     """What each of the nodes has room for, unless it is full."""
@@ -58,15 +63,19 @@ class Pool:
         slots = sum(min(room.amount(name) // amount for name, amount in pod.request.items()) for room in self.free)
         return min(slots, self.maximum // pod.size)
 
+    def without(self, resources: Collection[str]) -> Pool:
+        """Return the pool with pods that do not request these resources."""
+        awkward_pod = self.awkward_pod.without(resources) if self.awkward_pod else None
+        return replace(self, pods=tuple(pod.without(resources) for pod in self.pods), awkward_pod=awkward_pod)
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Choice:
-    """A pod without requests, the nodes that it can use, and the resources that it may request beside the main one."""
+    """A pod without requests, and the nodes that it can use."""
 
     allowance: Allowance
     pod: PodShape
     nodes: Sequence[Node]
-    other_resources: Sequence[str]
 
 
 def pools_of(allowance: Allowance, cluster: Cluster) -> list[Pool]:
@@ -113,7 +122,7 @@ def _choices(
     allowance: Allowance, resource: str, nodes: Sequence[Node], kueue: KueueSettings | None
 ) -> Iterator[_Choice]:
     """Yield each way to choose nodes that have the resource, with the limits that then apply."""
-    nodes = [node for node in nodes if node.capacity.amount(resource)]
+    nodes = [node for node in nodes if node.capacity.amount(resource) and not is_unstated(node, resource)]
     queue = next((spec for spec in kueue.queues if spec.name == allowance.queue), None) if kueue else None
     if kueue and queue:
         yield from _flavor_choices(allowance, resource, nodes, kueue, queue)
@@ -121,15 +130,13 @@ def _choices(
     for tolerations in _toleration_sets(nodes):
         pod = PodShape(resource=resource, request=Resources(), tolerations=tolerations)
         usable = _admitting(nodes, tolerations)
-        yield _Choice(allowance=allowance, pod=pod, nodes=usable, other_resources=(VCORE, MEMORY))
+        yield _Choice(allowance=allowance, pod=pod, nodes=usable)
 
 
 def _flavor_choices(
     allowance: Allowance, resource: str, nodes: Sequence[Node], kueue: KueueSettings, queue: QueueSpec
 ) -> Iterator[_Choice]:
-    """Kueue admits only what a queue covers. With several flavors, a gang may select one, or take any."""
-    covered = {name for group in queue.resource_groups for name in group.resources}
-    others = [name for name in (VCORE, MEMORY) if name in covered]
+    """With several flavors, a gang may select one, or take any."""
     flavors = {flavor.name: flavor for flavor in kueue.flavors}
     quotas = [quota for group in queue.resource_groups if resource in group.resources for quota in group.flavors]
     quotas = [quota for quota in quotas if quota.flavor in flavors]
@@ -147,7 +154,7 @@ def _flavor_choices(
                 tolerations=tuple(stated),
                 asks_for_topology=bool(flavor.levels) and not all_have_topology,
             )
-            choice = _Choice(allowance=own, pod=pod, nodes=_admitting(own_nodes, tolerations), other_resources=others)
+            choice = _Choice(allowance=own, pod=pod, nodes=_admitting(own_nodes, tolerations))
             if len(quotas) > 1:
                 yield replace(choice, pod=replace(pod, selector=flavor.node_labels))
             if quota is quotas[0]:
@@ -181,7 +188,19 @@ def _pool(choice: _Choice, free: Mapping[str, Resources]) -> Pool:
     pods = tuple(replace(choice.pod, request=_request(choice, size, rooms)) for size in sizes)
     share = min(allowance.share.amount(resource), maximum)
     names = frozenset(node.name for node in choice.nodes)
-    return Pool(allowance=allowance, pods=pods, nodes=names, free=rooms, maximum=maximum, share=share)
+    awkward_size = _awkward_size(resource, sizes)
+    awkward_pod = replace(choice.pod, request=_request(choice, awkward_size, rooms)) if awkward_size else None
+    return Pool(
+        allowance=allowance, pods=pods, awkward_pod=awkward_pod, nodes=names, free=rooms, maximum=maximum, share=share
+    )
+
+
+def _awkward_size(resource: str, sizes: Sequence[int]) -> int:
+    """Return 0 if no whole number of units is between a half and the whole of the largest pod."""
+    largest = max(sizes, default=0)
+    size = int(largest * _AWKWARD_SHARE)
+    size -= size % unit_of(resource)
+    return size if 2 * size > largest else 0
 
 
 def _request(choice: _Choice, size: int, rooms: Sequence[Resources]) -> Resources:
@@ -190,16 +209,17 @@ def _request(choice: _Choice, size: int, rooms: Sequence[Resources]) -> Resource
     maximum = allowance.maximum.get(resource, sum(room.amount(resource) for room in rooms))
     share = allowance.share.amount(resource)
     request = {resource: size}
-    for other in choice.other_resources:
+    for other in (name for name in (VCORE, MEMORY) if name != resource):
         rates = [_SHARE_OF_NODE * Fraction(room.amount(other), room.amount(resource)) for room in rooms]
         if other in allowance.maximum:
             rates.append(Fraction(allowance.maximum[other], maximum))
         if share and allowance.share.amount(other):
             rates.append(Fraction(allowance.share[other], share))
         in_proportion = int(size * min(rates))
-        amount = _rounded_down(other, min(in_proportion, allowance.largest_pod.get(other, in_proportion)))
-        if other != resource and amount > 0:
-            request[other] = amount
+        amount = min(in_proportion, allowance.largest_pod.get(other, in_proportion))
+        if any(is_unstated(node, other) for node in choice.nodes):
+            amount = min(amount, unit_of(other))
+        request[other] = max(_rounded_down(other, amount), _FINE_UNITS[other])
     return Resources(request)
 
 

@@ -12,17 +12,20 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof.analysis.verification import Question, Verdict
-from gangproof.analysis.verification.budget import OutOfTime, time_left
+from gangproof.analysis.verification.budget import OutOfTime, time_left, time_share
 from gangproof.review.draws.drawing import Drawer
+from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload
-from gangproof.review.draws.judge import Flaw, Judge, Judgement
+from gangproof.review.draws.judge import Judge, Judgement
 from gangproof.review.draws.pools import Pool
 
 _SERIOUS: Final = (Flaw.DEADLOCK, Flaw.LOOP)
 _DRAWS_AFTER_MILD_FLAW: Final = 25
-"""A mild flaw can hide a deadlock, so the search goes on for this many workloads, and through the basic ones."""
+"""A milder flaw can hide one of those, so the search goes on for this many workloads, and through the basic ones."""
 _TIME_TO_KEEP: Final = 3 / 4
 """The share of the time left at that flaw which remains for shrinking, and for settings."""
+_MAX_FAILED_SEARCHES: Final = 3
+"""One workload that stays undecided keeps the test from passing. A few more searches may still find a violation."""
 _TOO_MANY_ORDERS: Final = "there were too many orders of events to try them all"
 _PARTICULARS: Final = re.compile(r"\S*[\d/]\S*")
 """Names of gangs and numbers, in which two reasons of one kind differ."""
@@ -43,7 +46,7 @@ class Tally:
     """For each kind of reason, the reasons of the undecided workloads."""
     timed_out: bool = False
     untested: list[Pool] = field(default_factory=list)
-    """The pools of which no two gangs have met, or whose workloads were all undecided."""
+    """The pools of which no two gangs have met."""
 
     @property
     def worst(self) -> Flaw | None:
@@ -51,24 +54,17 @@ class Tally:
         return min(self.witnesses, key=lambda flaw: flaw.rank, default=None)
 
     @property
-    def is_mostly_undecided(self) -> bool:
-        """Whether more than half of the workloads are."""
-        return 2 * len(self.undecided) > len(self.tried)
-
-    @property
-    def is_conclusive(self) -> bool:
-        """Whether all workloads were tried, most were decided, and they have tested every pool."""
-        return bool(self.tried) and not (self.timed_out or self.is_mostly_undecided or self.untested)
+    def is_complete(self) -> bool:
+        """Whether all workloads were tried, and they have tested every pool."""
+        return bool(self.tried) and not (self.timed_out or self.untested)
 
     def has_tested(self, pool: Pool) -> bool:
-        """Return whether two gangs of the pool have met, and any workload with one of them was decided."""
-        own = [workload for workload in self.tried if any(map(pool.has, workload))]
-        have_met = any(sum(map(pool.has, workload)) > 1 for workload in own)
-        return have_met and not self.undecided.issuperset(own)
+        """Return whether two gangs of the pool have met."""
+        return any(sum(map(pool.has, workload)) > 1 for workload in self.tried)
 
     def undecided_about(self, flaw: Flaw) -> set[Workload]:
         """Return the workloads that may have the flaw unseen. That one shows a milder flaw does not clear it."""
-        questions = list(Question) if flaw is Flaw.LOOP else [Question(flaw.value)]  # any search may meet a loop
+        questions = [flaw.question] if flaw.question else list(Question)  # any search may meet a loop
         return self.undecided.union(*(self.unknown[question] for question in questions))
 
     def add(self, workload: Workload, judgement: Judgement) -> None:
@@ -110,6 +106,24 @@ def try_workloads(
         tally.timed_out = True
     tally.untested = [pool for pool in drawer.distinct_pools if not tally.has_tested(pool)]
     return tally
+
+
+def with_longer_searches(judge: Judge, tally: Tally) -> Tally:
+    """Return the tally after its undecided workloads, the smallest first, have been searched for longer."""
+    if tally.witnesses or not tally.is_complete:
+        return tally
+    undecided = [workload for workload in tally.tried if workload in tally.undecided]
+    failures = 0
+    with time_share(1 / 2), contextlib.suppress(OutOfTime):
+        for workload in sorted(undecided, key=lambda gangs: sum(gang.count for gang in gangs)):
+            judgement = judge.after_longer_search(workload)
+            failures += any(result.verdict is Verdict.UNKNOWN for result in judgement.results.values())
+            if judgement.flaws or failures == _MAX_FAILED_SEARCHES:
+                break
+    again = Tally()
+    for workload in tally.tried:
+        again.add(workload, judge.judgement(workload))
+    return again
 
 
 class Shrinker:

@@ -213,9 +213,10 @@ def _users(config: QueueConfig, cluster: Cluster, queue: str) -> list[User | Non
     rules: list[Principals | Limit] = [*acls, *limits]
     names = [name for rule in rules for name in rule.users]
     groups = [name for rule in rules for name in rule.groups]
-    users: list[User | None] = [User(name, (name,)) for name in names if isinstance(name, str) and name != WILDCARD]
+    nobody = ("", WILDCARD)  # an ACL that names only groups has an empty list of users
+    users: list[User | None] = [User(name, (name,)) for name in names if isinstance(name, str) and name not in nobody]
     for group in groups:
-        if isinstance(group, str) and group != WILDCARD:
+        if isinstance(group, str) and group not in nobody:
             users += [User(name, (group,)) for name in _NEW_NAMES]
     if users or limits or PlacementManager(config).rules_read_user():
         return [*users, *(User(name, (name,)) for name in _NEW_NAMES)]

@@ -15,7 +15,7 @@ from reference.errors import series
 _NEVER: Final = PreemptionPolicy.NEVER
 
 
-class _Limit(NamedTuple):
+class PreemptionLimit(NamedTuple):
     """A stricter ``preemption`` of a ClusterQueue."""
 
     text: str
@@ -33,12 +33,12 @@ class _Limit(NamedTuple):
         )
 
 
-_LIMITS: Final = (
-    _Limit("remove preemption.borrowWithinCohort from", borrow=_NEVER),
-    _Limit("set preemption.reclaimWithinCohort to LowerPriority in", reclaim=PreemptionPolicy.LOWER_PRIORITY),
-    _Limit("set preemption.withinClusterQueue to Never in", within=_NEVER),
+PREEMPTION_LIMITS: Final = (
+    PreemptionLimit("remove preemption.borrowWithinCohort from", borrow=_NEVER),
+    PreemptionLimit("set preemption.reclaimWithinCohort to LowerPriority in", reclaim=PreemptionPolicy.LOWER_PRIORITY),
+    PreemptionLimit("set preemption.withinClusterQueue to Never in", within=_NEVER),
     # Kueue refuses borrowWithinCohort without reclaimWithinCohort.
-    _Limit("leave only withinClusterQueue in the preemption of", borrow=_NEVER, reclaim=_NEVER),
+    PreemptionLimit("leave only withinClusterQueue in the preemption of", borrow=_NEVER, reclaim=_NEVER),
 )
 _STRICTEST_FIRST: Final = (
     _NEVER,
@@ -52,7 +52,7 @@ def loop_changes(cluster: Cluster, gangs: Collection[str]) -> Iterator[SettingsC
     """Yield each limit for each queue of the gangs that it changes, and then for all of those."""
     settings = cluster.settings.kueue or KueueSettings()
     names = {each.queue for each in settings.workloads if each.name in gangs}
-    for limit in _LIMITS:
+    for limit in PREEMPTION_LIMITS:
         queues = [each.name for each in settings.queues if each.name in names and limit.applied_to(each) != each]
         choices = [[name] for name in queues]
         if queues[1:]:
@@ -66,7 +66,7 @@ def _stricter(first: PreemptionPolicy, second: PreemptionPolicy) -> PreemptionPo
     return min(first, second, key=_STRICTEST_FIRST.index)
 
 
-def _limited(limit: _Limit, names: Collection[str], settings: Settings) -> Settings:
+def _limited(limit: PreemptionLimit, names: Collection[str], settings: Settings) -> Settings:
     assert settings.kueue is not None
     queues = tuple(limit.applied_to(each) if each.name in names else each for each in settings.kueue.queues)
     return replace(settings, kueue=replace(settings.kueue, queues=queues))

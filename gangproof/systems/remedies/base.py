@@ -90,6 +90,36 @@ class Remedies:
         """Yield settings that may keep a resolved problem from returning."""
         return iter(())
 
+    def for_ordinary_pods(self) -> Iterator[Change]:
+        """Yield the changes that together let the gangs' queues admit their requests of CPUs and memory."""
+        return iter(())
+
+    def against_doubt(self) -> Iterator[Change]:
+        """Yield the changes that together rule out what keeps the model from deciding whether the gangs start."""
+        return iter(())
+
+    def against_loop(self) -> Iterator[Change]:
+        """Yield the changes of the configuration that may end the gangs' eviction loop, the mildest first."""
+        return iter(())
+
+    @staticmethod
+    def workaround(question: Question | None) -> str:
+        """Say what users do about a flaw that no safe setting removes. None stands for an eviction loop."""
+        match question:
+            case Question.NEVER_STARTS:
+                return "Keep each gang within the share of its queue, and let no service borrow from other queues."
+            case Question.DEADLOCK:
+                return (
+                    "Give each job a deadline, such as activeDeadlineSeconds, so that a stuck one frees what it holds. "
+                    "Submit gangs that do not fit together one after the other."
+                )
+            case Question.BELOW_MINIMUM:
+                return "Give gangs the highest priority of their queue, and let a job that loses a pod restart whole."
+            case Question.QUOTA:
+                return "Limit the namespaces with ResourceQuotas, which the API server enforces."
+            case None:
+                return "Give the gangs one priority, and keep each queue within its own share."
+
     def ruled_out(self) -> Iterator[tuple[str, str]]:
         """Yield the usual remedies that are not worth a trial in this cluster, each with why."""
         return iter(())

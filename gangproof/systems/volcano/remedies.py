@@ -154,6 +154,19 @@ class VolcanoRemedies(Remedies):
         """Shares shrink as other queues ask for more, and the capacity plugin has none."""
         return Configuration(self.scope).capacity()
 
+    def against_loop(self) -> Iterator[Change]:
+        """Yield the move of the plugin that guards the queues' shares, and the removal of each action that evicts."""
+        conf = Configuration(self.scope)
+        for setting in (*conf.share_protection(), *conf.with_actions(((), ("reclaim",)), ((), ("preempt",)))):
+            yield from map(setting.at, range(1, setting.steps + 1))
+
+    @staticmethod
+    def workaround(question: Question | None) -> str:
+        """A Volcano Job has no deadline, but a policy can end it when its pods stay pending."""
+        if question is not Question.DEADLOCK:
+            return Remedies.workaround(question)
+        return "Give each Job a policy for the event PodPending with a timeout, so that a stuck one frees its pods."
+
     def limits(self) -> Iterator[Setting]:
         """Yield each capability. The webhook compares it with the parent's even if the scheduler does not."""
         for each in self._queues():

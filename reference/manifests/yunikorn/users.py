@@ -20,6 +20,8 @@ from reference.parsing.document import Field, ManifestError, only_keys
 from reference.parsing.roots import embedded_json
 
 USER_INFO: Final = "yunikorn.apache.org/user.info"
+SUBMITTER: Final = "gangproof.dev/submitter"
+"""Says who will submit a manifest. The admission controller writes ``USER_INFO``, and refuses an object that has it."""
 USER_LABEL: Final = "yunikorn.apache.org/username"
 _USER: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:#/_.@-]*\$?")
 _GROUP: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:_.-]*")
@@ -34,6 +36,8 @@ Inherited = Mapping[tuple[str, str], Limit]
 def user_of(pod: Pod, notices: Notices) -> User:
     """Return the user of the annotation, else of the label, else ``nobody``. The default group is the user's name."""
     info, label = pod.annotations.get(USER_INFO), pod.labels.get(USER_LABEL)
+    if info is None:
+        info = pod.annotations.get(SUBMITTER)
     if info is None:
         return User(label.string(), (label.string(),)) if label else NOBODY
     try:

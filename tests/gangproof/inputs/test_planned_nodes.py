@@ -84,9 +84,12 @@ def test_what_planned_nodes_would_lose_is_refused(cluster, nodes, advice):
 def test_the_advice_for_a_planned_cluster_can_be_followed(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "queues.yaml").write_text(yaml.safe_dump_all(queues()))
-    assert run(["review", "queues.yaml", "--nodes", "4:gpu=8", "--draws", "24", "--fixes", "fixes"]) == 0
-    subprocess.run(["patch", "-p1", "-i", "fixes/setting.diff"], check=True)
-    assert gangproof.review_cluster("queues.yaml", nodes="4:gpu=8", draws=24).draws.outcome.value == "passed"
+    nodes = "4:gpu=8,cpu=96,memory=768Gi"
+    # The first setting ends the flaw, and the second lets the queues admit pods that request CPUs and memory.
+    for fixes, status in (("first", 1), ("second", 3)):
+        assert run(["review", "queues.yaml", "--nodes", nodes, "--draws", "24", "--fixes", fixes]) == status
+        subprocess.run(["patch", "-p1", "-i", f"{fixes}/setting.diff"], check=True)
+    assert gangproof.review_cluster("queues.yaml", nodes=nodes, draws=24).draws.outcome.value == "passed"
 
 
 def test_a_review_names_the_remedy_that_the_nodes_lack_a_label_for():

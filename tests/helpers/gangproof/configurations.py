@@ -54,9 +54,13 @@ def kueue(kind: str, name: str, namespace: str = "", **spec: Any) -> Object:
     return made("kueue.x-k8s.io/v1beta2", kind, name, namespace, spec=spec)
 
 
-def cluster_queue(name: str, quota: int | str, resource: str = GPU, flavor: str = "gpu", **spec: Any) -> Object:
-    flavors = [{"name": flavor, "resources": [{"name": resource, "nominalQuota": quota}]}]
-    groups = [{"coveredResources": [resource], "flavors": flavors}]
+def cluster_queue(
+    name: str, quota: int | str, resource: str = GPU, flavor: str = "gpu", *, is_bare: bool = False, **spec: Any
+) -> Object:
+    """Unless it ``is_bare``, it also covers CPUs and memory, which ordinary pods request."""
+    quotas = {**({} if is_bare else {"cpu": 1000, "memory": "4Ti"}), resource: quota}
+    flavors = [{"name": flavor, "resources": [{"name": key, "nominalQuota": own} for key, own in quotas.items()]}]
+    groups = [{"coveredResources": list(quotas), "flavors": flavors}]
     return kueue("ClusterQueue", name, namespaceSelector={}, resourceGroups=groups, **spec)
 
 
@@ -136,7 +140,7 @@ FLAWED: dict[str, tuple[str, list[Object]]] = {
     ),
     "memory without a LocalQueue": (
         "no_deadlock",
-        [kueue("ResourceFlavor", "any"), cluster_queue("all", "384Gi", "memory", "any"), *nodes(3)],
+        [kueue("ResourceFlavor", "any"), cluster_queue("all", "384Gi", "memory", "any", is_bare=True), *nodes(3)],
     ),
     "no gang plugin": ("no_deadlock", [*volcano("drf", speech={}, vision={}), *nodes(3, **{"google.com/tpu": 4})]),
     "borrowing service": (

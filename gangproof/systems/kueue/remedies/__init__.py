@@ -12,7 +12,7 @@ from gangproof.analysis.editing.work import mappings
 from gangproof.analysis.verification.results import Question
 from gangproof.systems.kueue import admission_rules
 from gangproof.systems.kueue.configuration import block_admission, integrations, managed_namespaces
-from gangproof.systems.kueue.remedies import holds, placement, quotas, references
+from gangproof.systems.kueue.remedies import holds, placement, preemption, quotas, references
 from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, quotas_of, requested_resources
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.scope import is_small
@@ -158,6 +158,19 @@ class KueueRemedies(Remedies):
         """Yield the admission of one Workload at a time."""
         price = "Kueue admits no Workload in any queue while the pods of another are not ready"
         return (priced(each, price) for each in block_admission(self.scope))
+
+    def for_ordinary_pods(self) -> Iterator[Change]:
+        """Yield one change that covers what the gangs request."""
+        return quotas.all_covered(self._objects)
+
+    def against_doubt(self) -> Iterator[Change]:
+        """With a Topology, Kueue may not retry a Workload when one of another cohort ends. See ../retries.py."""
+        if any(flavor.levels for gang in self.scope.gangs for flavor in self._objects.flavors(gang)):
+            yield from (setting.at(1) for setting in quotas.shared_cohort(self._objects, lends=False))
+
+    def against_loop(self) -> Iterator[Change]:
+        """Yield stricter policies of preemption."""
+        return preemption.stricter_policies(self._objects)
 
     def restart(self, gang: str) -> Change | None:
         """Requeue a Workload. A lower quota or a changed flavor does not reach one that is admitted."""

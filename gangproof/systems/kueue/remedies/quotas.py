@@ -27,6 +27,7 @@ from reference.cluster import MEMORY, VCORE, Cluster, Resources, total
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.settings.kueue import ResourceFlavor
+from reference.cluster.unstated import is_unstated
 from reference.errors import plural, sample
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.templates import text_at
@@ -145,6 +146,17 @@ def covered_resources(kueue: KueueObjects) -> Iterator[Setting]:
                 edits.append(assign(flavor, ("resources", END), quota))
             text = f"cover {resource_name(name)} in ClusterQueue {queue.name}, with as much quota as its nodes offer"
             yield switch(text, Risk.CAUSE, *edits)
+
+
+def all_covered(kueue: KueueObjects) -> Iterator[Change]:
+    """Join all of ``covered_resources``. Nodes that do not state a resource give no amount for its quota."""
+    names = requested_resources(kueue.scope.gangs)
+    if any(is_unstated(node, name) for node in kueue.scope.cluster.nodes for name in names):
+        return
+    if edits := tuple(edit for setting in covered_resources(kueue) for edit in setting.at(1).edits):
+        queues = sorted(queue.name for queue in kueue.cluster_queues)
+        shown = f"{plural('ClusterQueue', len(queues))} {sample(queues)}"
+        yield Change(f"cover cpu and memory in {shown}, with as much quota as the nodes offer", Risk.CAUSE, edits)
 
 
 def shared_cohort(kueue: KueueObjects, *, lends: bool) -> Iterator[Setting]:

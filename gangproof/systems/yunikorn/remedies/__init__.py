@@ -87,6 +87,17 @@ class YuniKornRemedies(Remedies):
         """Yield a limit on concurrent applications."""
         return self._application_limit(for_future_gangs=True)
 
+    @staticmethod
+    def workaround(question: Question | None) -> str:
+        """Any two gangs can each reserve a part, so YuniKorn's own answer to a deadlock is its timeout."""
+        if question not in (Question.DEADLOCK, Question.NEVER_STARTS):
+            return Remedies.workaround(question)
+        return (
+            "Give each gang a shorter timeout, as with placeholderTimeoutInSeconds=60 gangSchedulingStyle=Hard in its "
+            "annotation yunikorn.apache.org/schedulingPolicyParameters, and submit a gang again if it fails. "
+            "Gangs then block each other for a minute, but one that holds a part and waits for longer fails too."
+        )
+
     def _application_limit(self, *, for_future_gangs: bool) -> Iterator[Setting]:
         """Services count too. A limit that admits all present applications can only affect future ones."""
         if (top := self._shared_queue) is not None:

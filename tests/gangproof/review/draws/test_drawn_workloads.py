@@ -11,7 +11,8 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import run
 from gangproof.review.draws.drawing import Drawer
-from gangproof.review.draws.judge import Flaw, Judge
+from gangproof.review.draws.flaws import Flaw
+from gangproof.review.draws.judge import Judge
 from gangproof.review.draws.results import DrawsOutcome
 from gangproof.review.draws.search import Tally
 from tests.helpers.gangproof import configurations as made
@@ -79,11 +80,11 @@ def test_the_workload_is_the_smallest(tmp_path):
     assert [(gang.pods, gang.pod) for gang in result.draws.breaking.gangs] == [(2, "2 GPUs")] * 2
 
 
-@pytest.mark.parametrize("name", ["yunikorn parent", "volcano weights", "resource quota"])
+@pytest.mark.parametrize("name", ["kueue above the nodes", "volcano weights", "resource quota"])
 def test_the_patch_of_the_setting_makes_other_draws_pass(name, tmp_path):
     file = saved(tmp_path, FLAWED[name][1])
     setting = gangproof.review_cluster(file, draws=FEW, fixes=tmp_path / "fixes").draws.breaking.settings.found
-    assert setting.prices
+    assert setting.waits.workloads
     assert not any(change.startswith("raise") for change in setting.changes)
     subprocess.run(
         ["patch", "-p1", "-d", setting.instructions.base, "-i", tmp_path / "fixes" / "setting.diff"], check=True
@@ -196,11 +197,11 @@ def test_draws_that_leave_out_a_queue_do_not_pass(tmp_path):
     file = saved(tmp_path, teams_with_own_nodes([1] * 9 + [16]))
     few = gangproof.review_cluster(file, draws=6)
     assert (few.exit_status, {row["verdict"] for row in few.rows}) == (3, {"unknown"})
-    assert "20 draws" in few.draws.why_unknown
-    assert {gang.place for gang in gangproof.review_cluster(file, draws=20).draws.breaking.gangs} == {"queue team-9"}
+    assert "21 draws" in few.draws.why_unknown
+    assert {gang.place for gang in gangproof.review_cluster(file, draws=21).draws.breaking.gangs} == {"queue team-9"}
 
 
-def test_a_queue_whose_workloads_are_all_undecided_does_not_pass(tmp_path):
+def test_a_few_undecided_workloads_keep_the_test_from_passing(tmp_path):
     checked = made.cluster_queue(
         "checked", 1, flavor="team-0", admissionChecksStrategy={"admissionChecks": [{"name": "x"}]}
     )
@@ -211,7 +212,7 @@ def test_a_queue_whose_workloads_are_all_undecided_does_not_pass(tmp_path):
     ]
     draws = gangproof.review_cluster(saved(tmp_path, objects), draws=FEW).draws
     assert 2 * sum(undecided.workloads for undecided in draws.undecided) < draws.tried
-    assert (draws.outcome, "queue checked" in draws.why_unknown) == (DrawsOutcome.UNKNOWN, True)
+    assert draws.outcome is DrawsOutcome.UNKNOWN
 
 
 def test_a_side_of_a_comparison_without_gangs_holds_nothing(tmp_path):
@@ -245,12 +246,12 @@ def test_a_change_that_lets_a_workload_break_the_configuration_is_a_regression(b
 
 def test_the_page_and_the_notebook_have_the_answer_of_the_terminal(tmp_path):
     page = tmp_path / "page.html"
-    result = gangproof.review_cluster(saved(tmp_path, made.shared_parent()), draws=FEW, output=page)
+    result = gangproof.review_cluster(saved(tmp_path, FLAWED["volcano weights"][1]), draws=FEW, output=page)
     breaking = result.draws.breaking
     for view in (" ".join(str(result).split()), page.read_text(), result._repr_html_()):
         for fact in (breaking.summary, breaking.gangs[0].place, *breaking.settings.found.changes):
             assert fact in view
-    assert "completionMode: Indexed" in page.read_text()
+    assert "minAvailable: " in page.read_text()
 
 
 @pytest.mark.parametrize(
