@@ -289,6 +289,11 @@ class Support:
         """Yield why there may be waiting gangs that the model does not have."""
         return (each.text for each in self._caveats.get("", ()) if each.subject in self._cluster.unread_work)
 
+    def uncompared_release(self) -> str:
+        """Return why no violation that follows from the scheduler's rules is certain."""
+        general = self._caveats.get("", ())
+        return next((each.text for each in general if each.code is CaveatCode.RELEASE_UNCOMPARED), "")
+
     def quota_doubts(self) -> Iterator[str]:
         """Yield why we cannot say that every quota is honoured."""
         return (each.text for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from fractions import Fraction
 
@@ -12,6 +12,7 @@ from reference.cluster.gang import Application
 from reference.cluster.node import Constraints, TaintEffect
 from reference.cluster.resources import PODS
 from reference.cluster.settings.kueue import (
+    KueueChange,
     KueueSettings,
     PodSet,
     QueueSpec,
@@ -59,10 +60,13 @@ class Flavors:
             return self._charged[key]
         covered = {name for group in queue.resource_groups for name in group.resources}
         settings = self._settings
-        kept = {name: n for name, n in {**request, PODS: 1}.items() if not name.startswith(settings.excluded_prefixes)}
+        whole = {**request, PODS: 1}
+        excluded = {name for name in whole if name.startswith(settings.excluded_prefixes)}
+        if KueueChange.TRANSFORMS_EXCLUDED_RESOURCES not in settings.changes:
+            whole = {name: amount for name, amount in whole.items() if name not in excluded}
         self._charged[key] = {
             name: amount
-            for name, amount in transformed(kept, settings.transformations).items()
+            for name, amount in transformed(whole, settings.transformations, excluded).items()
             if name in covered or (amount and name != PODS and not settings.ignores_undeclared)
         }
         return self._charged[key]
@@ -105,11 +109,13 @@ class Flavors:
         return ""
 
 
-def transformed(request: Mapping[str, int], rules: Sequence[Transformation]) -> Mapping[str, int]:
-    """Return a pod's request after ``resources.transformations``. Negative outputs offset only other outputs."""
-    if not rules:
-        return request
-    result, generated = dict(request), defaultdict[str, Fraction](Fraction)
+def transformed(request: Mapping[str, int], rules: Sequence[Transformation], excluded: Set[str]) -> Mapping[str, int]:
+    """Return a pod's request after ``resources.transformations``. Negative outputs offset only other outputs.
+
+    The ``excluded`` resources can be inputs, but need no quota themselves.
+    """
+    result = {name: amount for name, amount in request.items() if name not in excluded}
+    generated = defaultdict[str, Fraction](Fraction)
     for rule in (each for each in rules if each.input in request):
         factor = Fraction(request.get(rule.multiply_by, rule.multiplier_unit), rule.multiplier_unit or 1)
         for name, numerator, denominator in rule.outputs:

@@ -189,6 +189,8 @@ class CaveatCode(enum.Enum):
     """The gang starts, but may then fail."""
     PREEMPTION_LOOP = "preemption loop"
     RELEASE_BLOCKS = "release blocks"
+    RELEASE_UNCOMPARED = "release uncompared"
+    """The scheduler is newer than the releases that were compared with the model, and may have mended any flaw."""
     SEPARATE_JOBS = "separate Jobs"
     """The gang is a Job of a JobSet, and may finish while another of its Jobs waits."""
     SERVICES = "Services"

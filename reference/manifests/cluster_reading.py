@@ -123,8 +123,7 @@ def _read_once(collection: Contents, system: System | None) -> Cluster:
     else:
         check_scheduler_names(collection, pods, of_gang_scheduler=[] if chosen is KUEUE else by_scheduler[chosen])
 
-    builder = ClusterBuilder(collection, pods)
-    builder.setup.system = detected.system.value if detected else ""
+    builder = ClusterBuilder(collection, pods, detected.system.value if detected else "")
     if chosen is KUEUE:
         add_stand_ins(builder)  # pods for the Workloads whose jobs are not in the input, so that their volumes count
     claims = Claims(builder)  # applies the pods' claims of volumes and devices

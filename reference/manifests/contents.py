@@ -47,6 +47,8 @@ class ConfigFiles:
     """Why it is unknown which pods YuniKorn's admission controller hands over."""
     kueue_gates: dict[str, bool] = field(default_factory=dict)
     """The feature gates that the values of Kueue's chart pass as a flag."""
+    is_kueue_stock: bool = False
+    """Whether Kueue's chart is installed with its default configuration."""
 
 
 @dataclass(slots=True, kw_only=True)

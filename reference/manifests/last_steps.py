@@ -22,6 +22,7 @@ from reference.manifests.assembly.peers import note_missing_services
 from reference.manifests.assembly.uncounted_usage import gpu_share_doubts, usage_doubts
 from reference.manifests.assembly.unread import unread_caveats
 from reference.manifests.autoscalers import read_node_pools
+from reference.manifests.core.empty_spread import empty_spread_doubts
 from reference.manifests.core.releases import running_tag
 from reference.manifests.enforcement import check_enforcement
 from reference.manifests.helm.unknown import configuration_caveats, handover_caveats
@@ -49,6 +50,7 @@ def finish_cluster(builder: ClusterBuilder, claims: Claims, foreign: ForeignPods
     notices.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
     notices.caveats.update(dict.fromkeys(gpu_share_doubts(builder, cluster)))
     notices.caveats.update(dict.fromkeys(unread_caveats(notices.unread.values(), cluster)))
+    notices.caveats.update(dict.fromkeys(empty_spread_doubts(builder.index, cluster.system, contents.derived.members)))
     has_manifests = note_manifests(contents)
     check_enforcement(builder, cluster)
     note_policies(contents, cluster)

@@ -1,10 +1,13 @@
-"""Compares the release that runs with the one that is modelled. Each system has a table of their differences.
+"""Compares the release that runs with the one that is modelled. Each system has a list of their differences.
 
-We model one release of each scheduler, but a cluster may run another. A `Difference` is one known change of behaviour,
-with the releases that have it and a function that finds the gangs it can affect. Only those gangs get a caveat.
+The model follows the release that runs in the rules of the release table. A `Difference` is any other known change of
+behaviour, with the releases that have it and a function that finds the gangs it can affect. Only those get a caveat.
 
 For example, an older release may fail to reclaim for some gangs. On a cluster of that release, a gang that starts by
 such a reclaim in the model gets a caveat that it may stay pending. The other gangs keep their answers.
+
+Nothing is known about a release beyond the compared ones. It may have mended any flaw of the model, so every refusal
+that follows from the scheduler's rules is in doubt there, and so are violations and fixes.
 """
 
 from __future__ import annotations
@@ -13,13 +16,17 @@ import enum
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
+from typing import Final
 
 from reference.cluster import Application, Caveat, Cluster, EvictionRule, Placement
 from reference.cluster import Effect as CaveatEffect
 from reference.cluster.empty_nodes import may_hold_a_pod
 from reference.cluster.reasons import CaveatCode
 from reference.framework import get_policy
+from reference.manifests.core.release_table import COMPARED, Since, is_beyond_compared, nearest_compared
 from reference.manifests.core.releases import Version, version_of
+
+_ALWAYS: Final = ("0.0",)
 
 
 class Effect(enum.Enum):
@@ -91,21 +98,22 @@ class Difference:
     effect: Effect
     gangs: Callable[[Prediction], Iterable[Application]]
     """Finds the gangs that it can affect."""
-    since: str = "0.0"
+    since: tuple[str, ...] = _ALWAYS
+    """The first release of each branch that has the behaviour."""
     exposed: Callable[[Cluster], Iterable[str]] = lambda cluster: ()
     """Finds the queues whose later gangs it can affect, for an advisory."""
 
     def applies_to(self, version: Version) -> bool:
         """Return whether a release has this behaviour."""
-        fixes = sorted(map(version_of, self.fixed_in))
-        # A fix covers the rest of its own minor release, and the newest fix covers all later ones.
-        is_fixed = any(version >= fix and (fix == fixes[-1] or version[:2] == fix[:2]) for fix in fixes)
-        return version >= version_of(self.since) and not is_fixed
+        return version in Since(*self.since) and version not in Since(*self.fixed_in)
 
     def sentence(self, title: str, version: Version) -> str:
         """Describe it for one release, and name the nearest release without it."""
         later = [release for release in self.fixed_in if version_of(release) > version]
-        remedy = f"{min(later, key=version_of)} changes that" if later else "no release changes that yet"
+        if later:
+            remedy = f"{min(later, key=version_of)} changes that"
+        else:
+            remedy = "no release changes that yet" if self.since == _ALWAYS else "that is not modelled"
         return f"{title} {'.'.join(map(str, version))} {self.text}; {remedy}"
 
 
@@ -128,9 +136,11 @@ class Releases:
 
     title: str
     modelled: str
-    checked: tuple[str, str] | None = None
-    """The first and last minor release whose history was compared with the model."""
+    system: str = ""
+    """Its key in the release table."""
     differences: tuple[Difference, ...] = ()
+    doubts_older: bool = True
+    """False if ``differences`` also cover the releases before the compared ones."""
 
     def describe(self, tag: str) -> Release:
         """Return the running and the modelled release."""
@@ -142,11 +152,13 @@ class Releases:
 
     def outside_checked(self, version: Version) -> str:
         """Say that a release was not compared with the model. Return nothing if it was, or if it is unknown."""
-        if not version or not self.checked:
+        if not version or self.system not in COMPARED:
             return ""
-        first, last = (version_of(release)[:2] for release in self.checked)
-        running, known = f"{self.title} {'.'.join(map(str, version))}", " to ".join(self.checked)
-        return "" if first <= version[:2] <= last else f"{running} was not compared with the model, which knows {known}"
+        start = f"{self.title} {'.'.join(map(str, version))} was not compared with the model, which knows"
+        if is_beyond_compared(self.system, version):
+            return f"{start} the releases up to {nearest_compared(self.system, version)}"
+        major, minor, _ = version_of(COMPARED[self.system][0])
+        return f"{start} the releases from {major}.{minor}" if self.doubts_older and version < (major, minor) else ""
 
     def caveats(self, prediction: Prediction) -> Iterator[Caveat]:
         """Yield a caveat for each gang that the running release may treat differently."""
@@ -163,7 +175,11 @@ class Releases:
                 )
         text = self.outside_checked(version)
         if text:
-            yield Caveat("release", text, effects=CaveatEffect.ASSUMES)
+            if is_beyond_compared(self.system, version):
+                effects = CaveatEffect.ASSUMES | CaveatEffect.ADMITS_IF_POSSIBLE
+                yield Caveat.of(CaveatCode.RELEASE_UNCOMPARED, text, effects=effects)
+            else:
+                yield Caveat("release", text, effects=CaveatEffect.ASSUMES)
             # Most of the known differences are in this part of each scheduler.
             for app in prediction.evicting():
                 yield Effect.BLOCKS.caveat(f"{text}, and may not evict pods for {app.name}", app.name)

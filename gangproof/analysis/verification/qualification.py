@@ -146,7 +146,10 @@ def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> st
         )
     else:
         violations = result.violations if result.question is not Question.QUOTA else ()
-        doubts = (pools.against(each) for each in violations)
+        # A gang that is already below its minimum is a fact under any release.
+        is_fact = result.question is Question.BELOW_MINIMUM and any(each.in_snapshot for each in violations)
+        release = "" if is_fact else analysis.support.uncompared_release()
+        doubts = (release or pools.against(each) for each in violations)
     first = next(doubts, "")
     return first if first and all(doubts) else ""
 

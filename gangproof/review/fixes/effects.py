@@ -24,6 +24,8 @@ from gangproof.review.fixes.results import Fix, PendingPods
 from gangproof.review.fixes.trial import Trial
 from reference.cluster import Effect, ReasonCode, RunningPod
 from reference.errors import sample
+from reference.manifests.core.release_table import is_beyond_compared
+from reference.manifests.core.releases import version_of
 from reference.manifests.yunikorn.labels import is_placeholder
 
 _ABOUT_STARTING = (Question.DEADLOCK, Question.NEVER_STARTS)
@@ -95,9 +97,7 @@ class Effects:
             may_time_out=tuple(name for name in helped if _may_time_out(after, trial.names.get(name, name))),
             deleted_pods=len(self._deleted_pods()),
             prices=tuple(dict.fromkeys(change.price for change in changes if change.price)),
-            assumptions=tuple(
-                change.launch.assumption for change in changes if change.launch and change.launch.assumption
-            ),
+            assumptions=tuple(self._assumptions()),
             edits_workloads=any(change.edits_workloads for change in changes),
             provided=self._policy_conditions(),
         )
@@ -110,6 +110,14 @@ class Effects:
             if old is not new and (old, new) != (Verdict.VIOLATED, Verdict.UNKNOWN):
                 changed.append((question, old, new))
         return changed
+
+    def _assumptions(self) -> Iterator[str]:
+        """Yield what the fix depends on, and we cannot check. With any of them, it is only a suggestion."""
+        launches = (change.launch for change in self._trial.plan.changes if change.launch)
+        yield from (launch.assumption for launch in launches if launch.assumption)
+        cluster = self._after.analysis.cluster
+        if is_beyond_compared(cluster.system, version_of(cluster.release)):
+            yield f"release {cluster.release} schedules like the ones that were compared with the model"
 
     def _policy_conditions(self) -> tuple[Condition, ...]:
         """An admission policy that matches only evictions and replacements is harmless if no pod can be lost."""

@@ -1,17 +1,21 @@
 """How Kueue's releases differ from the modelled one. Each entry was checked against upstream's changelog.
 
-The reader follows the running release in the defaults of feature gates and of ``waitForPodsReady``.
+The rules that the model follows are in the release table. These are the other changes.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
-from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
+from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Release, Releases
 from gangproof.systems.kueue.retries import behind_other_cohorts, behind_other_pods
 from reference.cluster import Application, Caveat, Cluster
+from reference.cluster.flavor_quota import quota_tree
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy
+from reference.framework.scores import HOSTNAME
+from reference.manifests.core.release_table import KUEUE_IF_UNKNOWN, nearest_compared
 from reference.manifests.core.releases import version_of
 
 
@@ -70,6 +74,58 @@ def _after_a_crash(now: Prediction) -> list[Application]:
     return []
 
 
+def _competing_for_victims(now: Prediction) -> list[Application]:
+    """Return the pending gangs that may want the victims of a preemptor from another queue of their cohort."""
+    settings = _settings(now)
+    if not settings.preempts:
+        return []
+    tree, preempting = quota_tree(settings.queues), {app.queue for app in now.evicting()}
+    return [
+        app
+        for app in now.pending()
+        if app.queue in tree
+        and tree[app.queue].spec.reclaim_within_cohort is not PreemptionPolicy.NEVER
+        and any(queue.spec.name in preempting - {app.queue} for queue in tree[app.queue].path()[-1].walk())
+    ]
+
+
+def _with_an_incomplete_slice(now: Prediction) -> list[Application]:
+    names = {
+        workload.name
+        for workload in _settings(now).workloads
+        if any(pod_set.topology and pod_set.count % pod_set.topology.slice_size for pod_set in workload.pod_sets)
+    }
+    return [app for app in now.pending() if app.name in names] if names else []
+
+
+def _on_overlapping_flavors(now: Prediction) -> list[Application]:
+    """Return the pending gangs that may get a flavor with a Topology whose nodes are in another such flavor too."""
+    settings = _settings(now)
+    offered = {
+        queue.name: {quota.flavor for group in queue.resource_groups for quota in group.flavors}
+        for queue in settings.queues
+    }
+    in_use = {name for workload in settings.workloads for name in offered.get(workload.queue, ())}
+    flavors = [flavor for flavor in settings.flavors if flavor.name in in_use and flavor.levels[-1:] == (HOSTNAME,)]
+    overlapping: set[str] = set()
+    for node in now.cluster.nodes if len(flavors) > 1 else ():
+        selecting = [flavor.name for flavor in flavors if node.labels.items() >= set(flavor.node_labels)]
+        if len(selecting) > 1:
+            overlapping.update(selecting)
+    return [app for app in now.pending() if overlapping & offered.get(app.queue, set())] if overlapping else []
+
+
+def _beside_a_ray_cluster(now: Prediction) -> list[Application]:
+    """Return the pending gangs, if the model may end the wait of a RayCluster that is partly bound by its timeout."""
+    groups = (group for app in now.cluster.applications for group in app.task_groups)
+    has_ray = any("ray.io/cluster" in group.neighbours.label_map for group in groups)
+    if not (has_ray and _settings(now).pods_ready):
+        return []
+    gangs, admitted = now.cluster.gangs(), {choice.application for choice in now.placement.flavors}
+    is_short_of_nodes = any(app.name in admitted or gangs[app.name].holds_quota for app in now.pending())
+    return now.pending() if is_short_of_nodes else []
+
+
 _OF_THE_MODELLED_RELEASE: Final = (
     Difference(
         "crashes under fair sharing when preemption cannot free enough in a ClusterQueue without a cohort",
@@ -98,6 +154,14 @@ _OF_THE_MODELLED_RELEASE: Final = (
 
 
 class _KueueReleases(Releases):
+    def describe(self, tag: str) -> Release:
+        """The model follows a newer release, as far as that was compared."""
+        described, version = super().describe(tag), version_of(tag)
+        if version <= KUEUE_IF_UNKNOWN:
+            return described
+        followed = min(version, version_of(nearest_compared(self.system, version)))
+        return replace(described, modelled=".".join(map(str, followed)))
+
     def caveats(self, prediction: Prediction) -> Iterator[Caveat]:
         yield from super().caveats(prediction)
         if not version_of(prediction.cluster.release):
@@ -109,7 +173,7 @@ class _KueueReleases(Releases):
 RELEASES: Final[Releases] = _KueueReleases(
     "Kueue",
     "0.17.8",
-    ("0.16", "0.19"),
+    "kueue",
     (
         Difference(
             "can refuse a flavor if the pods select a label that only another flavor of its group declares",
@@ -144,5 +208,37 @@ RELEASES: Final[Releases] = _KueueReleases(
             exposed=_queues_with_a_preference,
         ),
         *_OF_THE_MODELLED_RELEASE,
+        Difference(
+            "counts the Workloads of all flavors with a Topology that share a node",
+            "feature gate TASHandleOverlappingFlavors",
+            (),
+            Effect.ADMITS,
+            _on_overlapping_flavors,
+            since=("0.18.0",),
+        ),
+        Difference(
+            "needs no room for a whole slice if the last one is incomplete",
+            "kueue#15640",
+            (),
+            Effect.ADMITS,
+            _with_an_incomplete_slice,
+            since=("0.18.10", "0.19.6", "0.20.0"),
+        ),
+        Difference(
+            "looks for other victims at once if an earlier preemptor of the same cycle has taken some",
+            "kueue#13863",
+            (),
+            Effect.ADMITS,
+            _competing_for_victims,
+            since=("0.20.0",),
+        ),
+        Difference(
+            "takes a RayCluster for ready once its head is, so no timeout frees the room of one that lacks workers",
+            "kueue#17591",
+            (),
+            Effect.BLOCKS,
+            _beside_a_ray_cluster,
+            since=("0.21.0",),
+        ),
     ),
 )

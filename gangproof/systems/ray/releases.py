@@ -41,7 +41,7 @@ def _keeping_a_minimum(request: SchedulingRequest, reply: SchedulingReply) -> li
 
 
 def _difference(text: str, source: str, fixed_in: str, effect: Effect, since: str = "0.0") -> Difference:
-    return Difference(text, f"autoscaler/{source}", (fixed_in,), effect, lambda now: (), since)
+    return Difference(text, f"autoscaler/{source}", (fixed_in,), effect, lambda now: (), (since,))
 
 
 _DIFFERENCES: Final[dict[Difference, _Affected]] = {
@@ -76,7 +76,7 @@ class _RayReleases(Releases):
         yield from ()
 
 
-RELEASES: Final[Releases] = _RayReleases("Ray", "2.60.0", ("2.57", "2.61"), tuple(_DIFFERENCES))
+RELEASES: Final[Releases] = _RayReleases("Ray", "2.60.0", "ray", tuple(_DIFFERENCES))
 
 
 def release_caveats(request: SchedulingRequest, reply: SchedulingReply) -> Iterator[Caveat]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
 from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
@@ -122,10 +122,34 @@ def _with_topology_below_higher_priority(now: Prediction) -> list[Application]:
     ]
 
 
+def _reclaiming_beside_rules_between_pods(now: Prediction) -> list[Application]:
+    if "reclaim" not in _settings(now).actions:
+        return []
+    cluster = now.cluster
+    is_repelled = any(pod.neighbours.anti_affinity for pod in cluster.running)
+    return [
+        app
+        for app in cluster.applications
+        if any(pod.queue and pod.queue != app.queue for pod in cluster.running)
+        and (is_repelled or any(group.neighbours.has_required_rules for group in app.task_groups))
+    ]
+
+
+def _rechecking_filters(effect: Effect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
+    """Return the change that makes ``reclaim`` run the filters again. Of ``gangs``, it affects some by ``effect``."""
+
+    def affected(now: Prediction) -> list[Application]:
+        exposed = {app.name for app in _reclaiming_beside_rules_between_pods(now)}
+        return [app for app in gangs(now) if app.name in exposed] if exposed else []
+
+    text = "reclaims until the pod passes the node's filters too, and not only until its request fits"
+    return Difference(text, "commit 7b1f5c384", (), effect, affected, since=("1.14.5", "1.15.2", "1.16.0"))
+
+
 RELEASES: Final = Releases(
     "Volcano",
     "ed72c7c8 (after 1.15.1)",
-    ("1.13", "1.15"),
+    "volcano",
     (
         Difference(
             "limits the root queue to the cluster's size, so a job that must evict pods is never enqueued, "
@@ -163,7 +187,7 @@ RELEASES: Final = Releases(
             ("1.15.0",),
             Effect.EVICTS,
             _reclaiming_beyond_capability,
-            since="1.13.1",
+            since=("1.13.1",),
         ),
         Difference(
             "counts the bound pods of an Inqueue PodGroup twice, which can keep another job from being enqueued",
@@ -175,7 +199,7 @@ RELEASES: Final = Releases(
         Difference(
             "charges a queue for a job that overcommit then refuses, which can keep later jobs from being enqueued",
             "commit 5be98af37",
-            (),
+            ("1.16.0",),
             Effect.BLOCKS,
             _behind_a_refused_job,
         ),
@@ -185,7 +209,7 @@ RELEASES: Final = Releases(
             ("1.14.1", "1.15.0"),
             Effect.BLOCKS,
             lambda now: [app for app in now.cluster.applications if app.composites and not _has_hard_topology(app)],
-            since="1.14.0",
+            since=("1.14.0",),
         ),
         Difference(
             "has no partitionPolicy or subGroupPolicy, and schedules the job without it",
@@ -200,7 +224,7 @@ RELEASES: Final = Releases(
             ("1.14.2", "1.15.0"),
             Effect.ADMITS,
             lambda now: [app for app in now.pending() if any(group.topology for group in app.task_groups)],
-            since="1.14.0",
+            since=("1.14.0",),
         ),
         Difference(
             "lets a job with a networkTopology preempt",
@@ -216,5 +240,7 @@ RELEASES: Final = Releases(
             Effect.VICTIMS,
             lambda now: now.evicting(EvictionRule.RECLAIM),
         ),
+        _rechecking_filters(Effect.ADMITS, Prediction.pending),
+        _rechecking_filters(Effect.BLOCKS, Prediction.evicting),
     ),
 )

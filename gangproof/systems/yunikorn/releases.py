@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
-from reference.cluster import Application
+from reference.cluster import NOTHING, Application, Queue
 
 
 def _preempting_beside_pending_gangs(now: Prediction) -> list[Application]:
@@ -17,10 +18,54 @@ def _preempting_in_a_crowded_queue(now: Prediction) -> list[Application]:
     return [app for app in now.evicting() if app.queue in crowded]
 
 
+def _with_small_victims(now: Prediction) -> list[Application]:
+    """Both rules agree if any one victim frees all that a pod requests."""
+    freed = {pod.name: pod.resources for pod in (*now.cluster.running, *now.cluster.foreign)}
+    return [
+        app
+        for app in now.evicting()
+        if not all(
+            group.min_resource.without_pods().fits_in(freed.get(eviction.victim, NOTHING))
+            for eviction in now.placement.evictions
+            if eviction.preemptor == app.name
+            for group in app.task_groups
+        )
+    ]
+
+
+def _pending_with_a_guarantee(now: Prediction) -> list[Application]:
+    """Return the pending gangs that may preempt pods that are each smaller than theirs."""
+    cluster = now.cluster
+    guaranteed = {below.name for queue in cluster.queues if queue.guaranteed for below in _subtree(queue)}
+    if not guaranteed:
+        return []
+    sizes = {(pod.queue, pod.resources) for pod in cluster.running if pod.queue}
+    return [
+        app
+        for app in now.pending()
+        if app.can_preempt
+        and app.queue in guaranteed
+        and any(
+            queue != app.queue and not group.min_resource.without_pods().fits_in(size)
+            for queue, size in sizes
+            for group in app.task_groups
+        )
+    ]
+
+
+def _subtree(queue: Queue) -> list[Queue]:
+    return [queue, *(below for child in queue.children for below in _subtree(child))]
+
+
+def _covering_the_request(effect: Effect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
+    text = "takes victims until they cover every resource of the pod, where earlier releases stop at the second"
+    return Difference(text, "YUNIKORN-3137", (), effect, gangs, since=("1.10.0",))
+
+
 RELEASES: Final = Releases(
     "YuniKorn",
     "be3bb487 (near 1.9.0)",
-    ("1.7", "1.9"),
+    "yunikorn",
     (
         Difference(
             "never preempts on a node that another pending pod has reserved",
@@ -43,5 +88,8 @@ RELEASES: Final = Releases(
             Effect.VICTIMS,
             Prediction.evicting,
         ),
+        _covering_the_request(Effect.BLOCKS, _with_small_victims),
+        _covering_the_request(Effect.ADMITS, _pending_with_a_guarantee),
+        _covering_the_request(Effect.EVICTS, _pending_with_a_guarantee),
     ),
 )

@@ -197,6 +197,38 @@ class Transformation:
     """The amount of ``multiply_by`` that counts as a factor of 1."""
 
 
+class KueueChange(enum.Enum):
+    """A rule that Kueue got after 0.17.8. The release table says which releases have it."""
+
+    TRANSFORMS_EXCLUDED_RESOURCES = "transforms_excluded_resources"
+    """A resource with an excluded prefix is still an input of ``resources.transformations``."""
+    COMBINES_BORROWING_AND_PREEMPTION = "combines_borrowing_and_preemption"
+    """A flavor ranks by the worst mode and the deepest borrowing of its resources, and not by its worst resource."""
+    PREEMPTS_IN_QUEUE_TO_BORROW = "preempts_in_queue_to_borrow"
+    """A Workload that is larger than its queue's nominal quota may evict Workloads of that queue."""
+    RECLAIMS_AT_NOMINAL_QUOTA = "reclaims_at_nominal_quota"
+    """A queue that uses all its nominal quota may evict its own Workloads and borrowers together."""
+    RECLAIMS_FROM_STOPPED_QUEUES = "reclaims_from_stopped_queues"
+    FAIR_VICTIMS_BORROW_WHAT_IS_CONTESTED = "fair_victims_borrow_what_is_contested"
+    """Borrowing another resource or flavor does not expose a queue or a cohort to preemption."""
+    FAIR_NOMINAL_COVERS_ALL_REQUESTS = "fair_nominal_covers_all_requests"
+    """A preemptor is within its nominal quota only if it borrows nothing that it requests."""
+    FAIR_NOMINAL_OF_COHORTS = "fair_nominal_of_cohorts"
+    """That nominal quota is the one of the preemptor's largest cohort without the victim."""
+    FAIR_TIES_GO_BY_VICTIM = "fair_ties_go_by_victim"
+    """Among equal shares, the next victim decides. Earlier, a cohort went before a queue."""
+    FAIR_VERIFIES_VICTIMS = "fair_verifies_victims"
+    """Each eviction must still be fair once the needless victims are spared."""
+    FAIR_RETRIES_SPARED_VICTIMS = "fair_retries_spared_victims"
+    """Evictions in the preemptor's own queue lower its share, so the Workloads that were spared are judged again."""
+    FAIR_FALLS_BACK_TO_OWN_QUEUE = "fair_falls_back_to_own_queue"
+    """If the victims fail that verification, the search is repeated in the preemptor's own queue."""
+    CHECKS_NODES_OF_DOMAINS = "checks_nodes_of_domains"
+    """The room, taints and labels of single nodes count even if a Topology does not end with the hostname."""
+    PACKS_PARENT_DOMAINS = "packs_parent_domains"
+    """Among topology domains with equal room, the one in the fullest parent goes first."""
+
+
 @dataclass(frozen=True, slots=True)
 class KueueSettings:
     """The defaults are those of a stock installation."""
@@ -223,6 +255,8 @@ class KueueSettings:
     """Whether a flavor without victims ranks last even under PreemptionOverBorrowing."""
     local_queues: tuple[tuple[str, str], ...] = ()
     """The full name of the ClusterQueue behind each LocalQueue that is not stopped, by ``namespace/name``."""
+    changes: tuple[KueueChange, ...] = ()
+    """The newer rules that the running release has."""
 
     def added_tolerations(self) -> tuple[Toleration, ...]:
         """Return all tolerations that Kueue may add to a pod: those of the flavors that a queue or a Workload has."""

@@ -47,6 +47,7 @@ from reference.manifests.assembly.placeable import placeable_part
 from reference.manifests.assembly.scheduler_setup import SchedulerSetup
 from reference.manifests.assembly.unenforced import Unenforced
 from reference.manifests.assembly.unread import waiting_pods
+from reference.manifests.core.empty_spread import counts_empty_spread
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
@@ -63,7 +64,7 @@ _PRIORITY_CLASSES: Final = (("scheduling.k8s.io", "PriorityClass"), ("kueue.x-k8
 class ClusterBuilder:
     """A scheduler's reader fills in ``setup``, and calls ``add`` for each of its gangs."""
 
-    def __init__(self, collection: Contents, pods: Sequence[Pod]) -> None:
+    def __init__(self, collection: Contents, pods: Sequence[Pod], system: str) -> None:
         # The input, and the helpers that read it.
         self.collection = collection
         self.index = collection.index
@@ -72,11 +73,13 @@ class ClusterBuilder:
         """All pods of the input, whichever scheduler they belong to."""
         self.nodes = dict(collection.nodes)
         self.priorities = Priorities([self.index.of(*kind) for kind in _PRIORITY_CLASSES], self.notices)
-        self.shapes = Shapes(pods, self.index, self.priorities)
+        self.shapes = Shapes(
+            pods, self.index, self.priorities, counts_empty_spread=counts_empty_spread(self.index, system)
+        )
         """Reads what a pod asks for, and where it may run."""
 
         # What the scheduler's reader has found.
-        self.setup = SchedulerSetup()
+        self.setup = SchedulerSetup(system=system)
         self.gangs = GangList(self.notices)
         self.bound = BoundPods(pods, self.nodes, self.index, self.shapes, self.priorities)
 

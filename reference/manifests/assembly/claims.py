@@ -22,11 +22,11 @@ from reference.manifests.core.constraints import with_name_label
 from reference.manifests.core.device_claims import SUBJECT, DeviceClaims
 from reference.manifests.core.devices import OF_CLASS, Devices
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.release_table import VOLCANO_HANDLES_DRA
 from reference.manifests.core.releases import version_of
 from reference.manifests.core.volumes import Volumes
 
 _DRA_SWITCH: Final = "predicate.DynamicResourceAllocationEnable"
-_DRA_BY_DEFAULT: Final = (1, 15)
 _VOLUME_SWITCHES: Final = tuple(f"predicate.{n}Enable" for n in ("VolumeBinding", "VolumeZone", "NodeVolumeLimits"))
 VOLCANO_SWITCHES: Final = (_DRA_SWITCH, *_VOLUME_SWITCHES)
 
@@ -202,8 +202,8 @@ def _volcano_caveats(
         return
     predicates = cluster.settings.volcano.plugin("predicates") if cluster.settings.volcano else None
     switches = dict(predicates.arguments) if predicates else {}
-    is_old = () < version_of(cluster.release) < _DRA_BY_DEFAULT
-    may_read_switch = version_of(cluster.release) < _DRA_BY_DEFAULT
+    is_old = VOLCANO_HANDLES_DRA.is_ahead_of(version_of(cluster.release))
+    may_read_switch = version_of(cluster.release) not in VOLCANO_HANDLES_DRA
     if has_devices and may_read_switch and switches.get(_DRA_SWITCH, "false" if is_old else "true") == "false":
         text = f"Volcano allocates no ResourceClaim unless {_DRA_SWITCH} is true"
         yield Caveat(SUBJECT, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS)

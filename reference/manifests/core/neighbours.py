@@ -44,11 +44,17 @@ _NOBODY: Final = Requirement(NAMESPACE, Operator.IN, ())
 
 
 def read_neighbours(
-    members: Mapping[str, Field], labels: Mapping[str, str], namespace: str, namespaces: Namespaces | None = None
+    members: Mapping[str, Field],
+    labels: Mapping[str, str],
+    namespace: str,
+    namespaces: Namespaces | None = None,
+    *,
+    counts_empty_spread: bool = False,
 ) -> InterPodConstraints:
     """Read the rules in ``members``, which are the fields of a pod spec or a task group, by key.
 
-    Without ``namespaces``, only the pod's own is known. Host ports are read by ``read_host_ports``.
+    Without ``namespaces``, only the pod's own is known. Host ports are read by ``read_host_ports``. A spread
+    rule with an empty selector counts all pods of the namespace with ``counts_empty_spread``, and otherwise none.
     """
     own = {**labels, NAMESPACE: namespace}
     if not members:
@@ -56,7 +62,9 @@ def read_neighbours(
     known = namespaces or {namespace: {NAMESPACE_NAME: namespace}}
     near, preferred_near = _affinity_terms(members.get("affinity"), "podAffinity", own, known)
     apart, preferred_apart = _affinity_terms(members.get("affinity"), "podAntiAffinity", own, known)
-    required_spread, preferred_spread = _spread_constraints(members.get("topologySpreadConstraints"), own)
+    required_spread, preferred_spread = _spread_constraints(
+        members.get("topologySpreadConstraints"), own, counts_empty_spread
+    )
     return InterPodConstraints(
         labels=tuple(sorted(own.items())),
         affinity=tuple(near),
@@ -68,8 +76,16 @@ def read_neighbours(
     )
 
 
+def has_empty_spread_selector(spec: Field, labels: Mapping[str, str]) -> bool:
+    """Return whether a required spread rule of a pod has a selector without any requirement."""
+    return any(
+        constraint.peek("whenUnsatisfiable") != "ScheduleAnyway" and not _selector(constraint, labels, namespaces=None)
+        for constraint in spec.list_of("topologySpreadConstraints")
+    )
+
+
 def _spread_constraints(
-    stated: Field | None, own: Mapping[str, str]
+    stated: Field | None, own: Mapping[str, str], counts_empty: bool
 ) -> tuple[list[SpreadConstraint], list[SpreadConstraint]]:
     """Return the required constraints, and the preferred ones."""
     required: list[SpreadConstraint] = []
@@ -78,7 +94,7 @@ def _spread_constraints(
         return required, preferred
     for constraint in stated.elements():
         is_preferred = constraint.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway"
-        (preferred if is_preferred else required).append(_spread(constraint, own))
+        (preferred if is_preferred else required).append(_spread(constraint, own, counts_empty))
     return required, preferred
 
 
@@ -155,10 +171,12 @@ def _searched_namespaces(term: Field, own_namespace: str, namespaces: Namespaces
     return tuple(sorted(listed | selected))
 
 
-def _spread(constraint: Field, own: Mapping[str, str]) -> SpreadConstraint:
+def _spread(constraint: Field, own: Mapping[str, str], counts_empty: bool) -> SpreadConstraint:
     topology_key = _topology_key(constraint)
     max_skew = whole_number(constraint.need("maxSkew", "a whole number, 1 or more"), default=1, least=1)
     selector = _selector(constraint, own, namespaces=(own[NAMESPACE],))  # only pods of the same namespace count
+    if not counts_empty and not _selector(constraint, own, namespaces=None):
+        selector = (_NOBODY,)
     min_domains = whole_number(constraint.get("minDomains"), default=1, least=1)
     return SpreadConstraint(topology_key, max_skew, selector, min_domains)
 

@@ -55,11 +55,6 @@ def _schedulers(index: Index, system: str) -> list[tuple[Object, bool, str]]:
     return found.get(system, [])
 
 
-def is_before(release: Version, first: Version) -> bool:
-    """Return whether a release is known to be older than ``first``. An unknown one counts as the modelled one."""
-    return bool(release) and release < first
-
-
 def version_of(tag: str) -> Version:
     """Return the numbers in a tag such as ``v1.13.0-amd64``, or nothing for one such as ``latest``."""
     found = re.match(r"v?([0-9]{1,3})\.([0-9]{1,3})(?:\.([0-9]{1,3}))?(?![0-9])", tag)

@@ -48,14 +48,14 @@ _without_labels: Final = attrgetter(*(field.name for field in fields(InterPodCon
 class Shapes:
     """Reads the shapes of an input's pods. Its methods raise ManifestError for an invalid spec."""
 
-    def __init__(self, pods: Sequence[Pod], index: Index, priorities: Priorities) -> None:
+    def __init__(self, pods: Sequence[Pod], index: Index, priorities: Priorities, *, counts_empty_spread: bool) -> None:
         self._pods = pods
         self._priorities = priorities
         self.namespaces = {name: {NAMESPACE_NAME: name} for name in {pod.namespace for pod in pods}}
         for namespace in index.of(CORE, "Namespace"):
             self.namespaces[namespace.name] = {**namespace.labels().raw, NAMESPACE_NAME: namespace.name}
         self._budgets = index.of(*BUDGET)
-        self.specs = SpecReader(self.namespaces, priorities)
+        self.specs = SpecReader(self.namespaces, priorities, counts_empty_spread=counts_empty_spread)
         # The caches of ``of``, ``key`` and ``_with_peers``.
         self._shapes: dict[Pod, Shape] = {}
         self._keys: dict[Hashable, Shape] = {}

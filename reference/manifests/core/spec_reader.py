@@ -38,7 +38,8 @@ NEIGHBOUR_FIELDS: Final[tuple[str, str]] = ("affinity", "topologySpreadConstrain
 class SpecReader:
     """``namespaces`` has the labels of each namespace. The methods raise ManifestError for an invalid spec."""
 
-    def __init__(self, namespaces: Namespaces, priorities: Priorities) -> None:
+    def __init__(self, namespaces: Namespaces, priorities: Priorities, *, counts_empty_spread: bool) -> None:
+        self._counts_empty_spread = counts_empty_spread
         self._namespaces = namespaces
         self._priorities = priorities
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
@@ -74,7 +75,9 @@ class SpecReader:
         key = _encode((namespace, labels, ports, rules))
         if key not in self._neighbours:
             members = {name: spec.child(name, raw[name]) for name in NEIGHBOUR_FIELDS if raw.get(name) is not None}
-            neighbours = read_neighbours(members, labels, namespace, self._namespaces)
+            neighbours = read_neighbours(
+                members, labels, namespace, self._namespaces, counts_empty_spread=self._counts_empty_spread
+            )
             self._neighbours[key] = replace(neighbours, host_ports=ports) if ports else neighbours
         return self._neighbours[key]
 

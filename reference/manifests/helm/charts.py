@@ -33,7 +33,11 @@ FEATURE_GATES: Final = ("controllerManager", "featureGates")
 VOLCANO_FILE: Final = ("basic", "scheduler_config_file")
 """The file of Volcano's chart that has the configuration, unless the values have its text."""
 DEFAULT_VOLCANO_FILE: Final = "config/volcano-scheduler.conf"
-_KUEUE_CONFIGURATION: Final = ("managerConfig", "controllerManagerConfigYaml")
+KUEUE_CONFIGURATION: Final = ("managerConfig", "controllerManagerConfigYaml")
+STRUCTURED_OVERRIDES: Final = ("managerConfig", "structuredOverrides")
+"""Kueue's chart merges this mapping into its default configuration, unless the values have the text of one."""
+KUEUE_MODE: Final = ("managerConfig", "mode")
+"""With ``yaml`` or ``structured``, the chart reads only that of the two values."""
 _KUEUE_IMAGE: Final = ("controllerManager", "manager", "image")
 
 
@@ -44,7 +48,7 @@ class Chart:
     system: System
     title: str
     configuration: tuple[ValuePath, ...]
-    """The values that can hold the text of the configuration. The first that is set counts."""
+    """The values that can hold the configuration. The first that is set counts."""
     tags: tuple[ValuePath, ...]
     """The values with the tag of the scheduler's image. The first that is set counts."""
     is_values: Callable[[Field], bool]
@@ -92,7 +96,8 @@ def _is_of_yunikorn(values: Field) -> bool:
 def _is_of_kueue(values: Field) -> bool:
     """The charts of JobSet and LeaderWorkerSet have the same layout, so the keys are not enough."""
     return (
-        CONFIGURATION_GROUP in _text_at(values, _KUEUE_CONFIGURATION)
+        CONFIGURATION_GROUP in _text_at(values, KUEUE_CONFIGURATION)
+        or value_at(values, STRUCTURED_OVERRIDES) is not None
         or _text_at(values, (*_KUEUE_IMAGE, "repository")).endswith("/kueue")
         or not values.mapping().keys().isdisjoint(("enableKueueViz", "enableVisibilityAPF", "kueueViz"))
     )
@@ -120,10 +125,10 @@ CHARTS: Final = (
     Chart(
         System.KUEUE,
         "Kueue",
-        configuration=(_KUEUE_CONFIGURATION,),
+        configuration=(KUEUE_CONFIGURATION, STRUCTURED_OVERRIDES),
         tags=((*_KUEUE_IMAGE, "tag"),),
         is_values=_is_of_kueue,
-        in_text=re.compile(rb"controllerManagerConfigYaml\b[^\0]{0,500}?config\.kueue\."),
+        in_text=re.compile(rb"controllerManagerConfigYaml\b[^\0]{0,500}?config\.kueue\.|\bstructuredOverrides\b"),
         other_settings=(FEATURE_GATES,),
     ),
 )

@@ -23,14 +23,19 @@ from reference.errors import sample
 from reference.manifests.assembly.queue_system import System
 from reference.manifests.contents import Contents
 from reference.manifests.core.objects import CORE, Object
+from reference.manifests.core.release_table import KUEUE_READS_STRUCTURED_OVERRIDES
+from reference.manifests.core.releases import Version, version_of
 from reference.manifests.helm.charts import (
     ADMISSION_SETTINGS,
     ADMISSION_SWITCHES,
     CHARTS,
     DEFAULT_VOLCANO_FILE,
     FEATURE_GATES,
+    KUEUE_CONFIGURATION,
+    KUEUE_MODE,
     NAMESPACE_FILTERS,
     SHIM_SETTINGS,
+    STRUCTURED_OVERRIDES,
     VOLCANO_FILE,
     Chart,
     ValuePath,
@@ -40,6 +45,7 @@ from reference.manifests.helm.charts import (
 )
 from reference.manifests.helm.releases import RELEASE_KINDS, Inline, Reference, Release, scheduler_releases
 from reference.manifests.helm.repository import Repository
+from reference.manifests.helm.structured_overrides import nested_override, overridden_configuration
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.queue_source import CONFIG_MAPS, KEY
@@ -108,9 +114,39 @@ class _Values:
     @property
     def configuration(self) -> Field | Reference | None:
         """The text of the configuration, or the values that may hold it. None is the chart's default."""
-        stated = next((setting for path in self.chart.configuration for setting in self.settings(path)), None)
+        if self.chart.system is System.KUEUE and not KUEUE_READS_STRUCTURED_OVERRIDES.is_ahead_of(self.chart_release):
+            return self._kueue_configuration()
+        paths = (path for path in self.chart.configuration if path != STRUCTURED_OVERRIDES)
+        stated = next((setting for path in paths for setting in self.settings(path)), None)
         file = next((str(file.value) for file in self.known(VOLCANO_FILE)), DEFAULT_VOLCANO_FILE)
         return stated or (None if file == DEFAULT_VOLCANO_FILE else Reference(file))
+
+    @property
+    def chart_release(self) -> Version:
+        """The version of the chart. It is empty for a range, or for a file of values alone."""
+        return version_of(self.version) if _EXACT_VERSION.fullmatch(self.version) else ()
+
+    def _kueue_configuration(self) -> Field | Reference | None:
+        """Return the text as for any chart, or else the mapping that the structured overrides result in."""
+        mode = next((setting.value for setting in self.known(KUEUE_MODE)), "")
+        if mode != "structured" and (text := next(self.settings(KUEUE_CONFIGURATION), None)):
+            return text
+        if mode == "yaml":
+            return None
+        overrides: list[Field] = []  # the weakest first
+        depth = len(STRUCTURED_OVERRIDES)
+        for layer in self.layers:
+            if layer.target[:depth] != STRUCTURED_OVERRIDES[: len(layer.target)]:
+                continue
+            if isinstance(layer, Reference):
+                return layer
+            if len(layer.target) > depth:
+                overrides.append(nested_override(layer.content, layer.target[depth:]))
+            elif clears(layer.content, STRUCTURED_OVERRIDES[len(layer.target) :]):
+                overrides.clear()
+            elif found := value_at(layer.content, STRUCTURED_OVERRIDES[len(layer.target) :]):
+                overrides.append(found)
+        return overridden_configuration(overrides, self.chart_release) if overrides else None
 
     @property
     def identity(self) -> str:
@@ -292,6 +328,12 @@ class Installations:
         elif text is None:
             path = ".".join(chart.configuration[0])
             contents.notices.add(values.source, f"these values of {chart.title}'s chart do not set {path}")
+            if chart.system is System.KUEUE:
+                contents.config_files.is_kueue_stock = True
+        elif isinstance(text.value, dict) and chart.system is System.KUEUE:
+            contents.config_files.of_schedulers.append(text)
+            # Without a version, these values at least show that the chart is not older than they are.
+            contents.index.installed_tags.setdefault(chart.system.value, KUEUE_READS_STRUCTURED_OVERRIDES.first)
         elif _PLACEHOLDER.search(text.string()):
             self._set_unknown(chart, f"{text.location} is a template: pass the ConfigMap that it becomes")
         elif chart.system is System.YUNIKORN:

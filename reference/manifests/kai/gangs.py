@@ -32,7 +32,8 @@ from reference.manifests.assembly.replicated_jobs import by_job
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.objects import Object, Texts, texts, whole_number
 from reference.manifests.core.pods import Pod
-from reference.manifests.core.releases import Version, is_before
+from reference.manifests.core.release_table import KAI_HAS_OWN_QUEUE_LABEL, KAI_HAS_SUB_GROUPS_OF_JOBS
+from reference.manifests.core.releases import Version
 from reference.manifests.core.shape import Shape
 from reference.manifests.core.templates import patched, text_at
 from reference.manifests.kai import QUEUE_LABELS, TOPOLOGY_KIND, grouper
@@ -50,7 +51,7 @@ NOT_PREEMPTIBLE: Final = 100
 
 def _queue_labels(release: Version) -> tuple[str, ...]:
     """Return the label that a release reads by default, and then the one that it may be configured to read instead."""
-    return QUEUE_LABELS[::-1] if is_before(release, (0, 6)) else QUEUE_LABELS
+    return QUEUE_LABELS[::-1] if KAI_HAS_OWN_QUEUE_LABEL.is_ahead_of(release) else QUEUE_LABELS
 
 
 def queue_name(source: Object | Pod, release: Version = ()) -> str:
@@ -157,7 +158,7 @@ class KaiGangs:
     ) -> Iterator[tuple[str, list[Pod], int, tuple[TopologyConstraint, ...]]]:
         """Yield the name, pods, minimum and topology of each subgroup. Each Job of a JobSet gets its own domain."""
         workload, pod_set = pods[0].workload, pods[0].pod_set
-        has_sub_groups = not is_before(self.builder.release, grouper.SUB_GROUPS_OF_JOBS_SINCE)
+        has_sub_groups = not KAI_HAS_SUB_GROUPS_OF_JOBS.is_ahead_of(self.builder.release)
         if has_sub_groups and pod_set and pod_set.count and REPLICATED_JOB in pod_set.selector:
             annotations = texts(pod_set.owner_metadata, "annotations")
             if grouper.TOPOLOGY in annotations and (near := self._annotated(annotations)):
@@ -185,7 +186,7 @@ class KaiGangs:
         """Report an annotation with a minimum that the release ignores, or that the model does not apply."""
         builder, of_job_set = self.builder, grouper.job_set_minimum(pod)
         of_job = grouper.stated_minimum(pod)
-        if not is_before(builder.release, grouper.SUB_GROUPS_OF_JOBS_SINCE):
+        if not KAI_HAS_SUB_GROUPS_OF_JOBS.is_ahead_of(builder.release):
             if of_job_set and of_job_set.value != str(minimum):
                 text = f"{grouper.MIN_MEMBER} of a JobSet is not applied: it counts pods or replicated jobs, by release"
                 effects = self._either_way(gang) | Effect.SPLITS_GANG

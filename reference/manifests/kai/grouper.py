@@ -20,17 +20,20 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import number
-from reference.manifests.core.releases import Version, is_before
+from reference.manifests.core.release_table import (
+    KAI_DEFAULTS_JOB_SETS_TO_ONE,
+    KAI_GROUPS_JOB_SETS,
+    KAI_GROUPS_LEADER_WORKER_SETS,
+    KAI_HAS_SUB_GROUPS_OF_JOBS,
+    KAI_READS_MIN_MEMBER,
+)
+from reference.manifests.core.releases import Version
 from reference.manifests.core.templates import text_at
 from reference.manifests.workloads import PodSet
 from reference.parsing.document import Field
 
 MIN_MEMBER: Final = "kai.scheduler/batch-min-member"
 TOPOLOGY: Final = "kai.scheduler/topology"
-MIN_MEMBER_SINCE: Final = (0, 14, 1)
-SUB_GROUPS_OF_JOBS_SINCE: Final = (0, 16)
-"""The first release that reads the annotations of each Job of a JobSet."""
-_JOB_SETS_SINCE: Final = (0, 13)
 _JOB_SET_KINDS: Final = ("JobSet", "TrainJob")
 _GANG_GROUPS: Final = ("kubeflow.org", "trainer.kubeflow.org", "ray.io", "jobset.x-k8s.io", "leaderworkerset.x-k8s.io")
 _STOCK_PRIORITIES: Final = {"train": 50, "build-preemptible": 75, "build": 100, "inference": 125}
@@ -61,8 +64,8 @@ def job_set_minimum(pod: Pod) -> Field | None:
 def _has_rule(kind: str, release: Version) -> bool:
     """Without a rule for its kind, a workload is one PodGroup with a minimum of 1."""
     if kind == "LeaderWorkerSet":  # the rule came in 0.6.7 and 0.7.2
-        return not (is_before(release, (0, 6, 7)) or (0, 7) <= release < (0, 7, 2))
-    return not (kind in _JOB_SET_KINDS and is_before(release, _JOB_SETS_SINCE))
+        return not KAI_GROUPS_LEADER_WORKER_SETS.is_ahead_of(release)
+    return not (kind in _JOB_SET_KINDS and KAI_GROUPS_JOB_SETS.is_ahead_of(release))
 
 
 def split(name: str, pods: list[Pod], release: Version = ()) -> Mapping[str, list[Pod]]:
@@ -73,7 +76,9 @@ def split(name: str, pods: list[Pod], release: Version = ()) -> Mapping[str, lis
     kind = (source.group, source.kind)
     # A Job is one PodGroup, but only a minimum or a topology ties its pods together.
     # Until KAI could read that minimum, each pod of a Job had its own PodGroup.
-    is_tied = (stated_minimum(pods[0]) or TOPOLOGY in source.annotations()) and not is_before(release, MIN_MEMBER_SINCE)
+    is_tied = (stated_minimum(pods[0]) or TOPOLOGY in source.annotations()) and not KAI_READS_MIN_MEMBER.is_ahead_of(
+        release
+    )
     if (kind == ("batch", "Job") and not is_tied) or kind == ("apps", "Deployment"):
         return {one.full_name: [one] for pod in pods for one in replicas(pod)}
     if not (_starts_in_order(pods[0]) and _has_rule(source.kind, release)):
@@ -88,11 +93,11 @@ def minima(pods: Sequence[Pod], release: Version = ()) -> tuple[int, Mapping[str
     """Return how many pods of a PodGroup must run, in all and by role."""
     workload = pods[0].workload
     if workload is None or workload.source.group not in _GANG_GROUPS:
-        stated = None if is_before(release, MIN_MEMBER_SINCE) else stated_minimum(pods[0])
+        stated = None if KAI_READS_MIN_MEMBER.is_ahead_of(release) else stated_minimum(pods[0])
         return _number(stated) if stated else 1, {}
     if not _has_rule(workload.source.kind, release):
         return 1, {}
-    if workload.source.kind in _JOB_SET_KINDS and is_before(release, SUB_GROUPS_OF_JOBS_SINCE):
+    if workload.source.kind in _JOB_SET_KINDS and KAI_HAS_SUB_GROUPS_OF_JOBS.is_ahead_of(release):
         return _minimum_without_sub_groups(pods, workload.pod_sets, release), {}
 
     def least(pod_set: PodSet) -> int:
@@ -114,9 +119,9 @@ def minima(pods: Sequence[Pod], release: Version = ()) -> tuple[int, Mapping[str
 
 def _minimum_without_sub_groups(pods: Sequence[Pod], pod_sets: Sequence[PodSet], release: Version) -> int:
     """Return the minimum of a JobSet's PodGroup in the releases from 0.13 to 0.15."""
-    if release >= MIN_MEMBER_SINCE and (stated := job_set_minimum(pods[0])):
+    if release in KAI_READS_MIN_MEMBER and (stated := job_set_minimum(pods[0])):
         return max(_number(stated), 1)
-    if release >= (0, 15):
+    if release in KAI_DEFAULTS_JOB_SETS_TO_ONE:
         return 1
     roles = {pod.role for pod in pods}
     return sum(pod_set.count for pod_set in pod_sets if pod_set.name in roles or not _starts_in_order(pods[0]))

@@ -15,10 +15,10 @@ from reference.manifests.core.devices import OF_CLASS
 from reference.manifests.core.objects import whole_number
 from reference.manifests.core.pod_reading import read_pod
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.release_table import KUEUE_HANDLES_DRA
 from reference.manifests.core.templates import patched, section, text_at
 from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.configuration import Configuration
-from reference.manifests.kueue.release import DRA_BY_DEFAULT
 from reference.manifests.quantity import base_name, kubernetes_amount
 
 
@@ -107,7 +107,7 @@ def _check_devices(pod: Pod, builder: ClusterBuilder, config: Configuration) -> 
     if pod.is_scheduler_final and not pod.spec.list_of("schedulingGates"):
         return  # it has been admitted
     refusal, is_on = next(_refusals(pod, builder, config), ""), config.counts_devices
-    if is_on is False and config.release >= DRA_BY_DEFAULT:
+    if is_on is False and config.release in KUEUE_HANDLES_DRA:
         refusal = "its feature gate KueueDRAIntegration is off"
     elif is_on is False or not refusal:
         return

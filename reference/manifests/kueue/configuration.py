@@ -13,15 +13,21 @@ from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE, whole_number
+from reference.manifests.core.release_table import (
+    KUEUE_HAS_RECOVERY_TIMEOUT,
+    KUEUE_PREFERS_VIABLE_FLAVORS,
+    KUEUE_WAITS_FOR_PODS_READY,
+    kueue_default_integrations,
+)
 from reference.manifests.core.templates import merged, section, text_at
 from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.queue_specs import one_of
 from reference.manifests.kueue.release import (
     Release,
+    changes_of,
     counts_devices,
     feature_gates,
     gate_caveats,
-    prefers_viable_flavors,
     running_release,
 )
 from reference.manifests.quantity import QuantityError, base_name, kubernetes_amount, parse_quantity
@@ -100,15 +106,20 @@ def installed_configuration(collection: Contents) -> Configuration:
         sorts_cohort_by_priority=gates["PrioritySortingWithinCohort"],
         preempts_within_nominal=gates["FairSharingPreemptWithinNominal"],
         prefers_non_borrowing=gates["FairSharingPrioritizeNonBorrowing"],
-        prefers_viable_flavors=prefers_viable_flavors(release),
+        prefers_viable_flavors=release in KUEUE_PREFERS_VIABLE_FLAVORS,
+        changes=changes_of(release, gates),
     )
     own_namespace = config.optional("namespace", Field.string, "kueue-system")
     not_system = Requirement(NAMESPACE_NAME, Operator.NOT_IN, ("kube-system", own_namespace))
     selector = config.get("managedJobsNamespaceSelector")
+    if given:
+        kinds = _kinds(section(config, "integrations"))
+    else:
+        kinds = stock_kinds(release) if release and collection.config_files.is_kueue_stock else None
     return Configuration(
         settings,
         gates,
-        _kinds(section(config, "integrations")) if given else None,
+        kinds,
         tuple(read_label_selector(selector)) if selector else (not_system,),
         config.optional("manageJobsWithoutQueueName", Field.boolean, False),
         tuple(caveats),
@@ -121,6 +132,11 @@ def installed_configuration(collection: Contents) -> Configuration:
 def integration_of(group: str, kind: str) -> str:
     """Return the name of the integration that Kueue needs for a kind. Volcano's Job is not that of Kubernetes."""
     return VOLCANO_JOB if group == "batch.volcano.sh" else RUN_KINDS.get(kind, kind)
+
+
+def stock_kinds(release: Release) -> frozenset[str]:
+    """Return the kinds, in lower case, that the default configuration of a known release enables."""
+    return _kinds(value_field({"frameworks": kueue_default_integrations(release)}))
 
 
 def _kinds(integrations: Field) -> frozenset[str]:
@@ -146,7 +162,9 @@ def _pods_ready(config: Field, release: Release, index: Index) -> WaitForPodsRea
     is_old, stated = _is_v1beta1(config), section(config, "waitForPodsReady")
     workloads = [] if config.value and (release or is_old) else index.of(GROUP, "Workload")
     is_seen = any(each.condition("PodsReady") and not each.has_condition("Finished") for each in workloads)
-    if not (_is_enabled(config, "waitForPodsReady") or is_seen or (release >= (0, 19) and not is_old)):
+    if not (
+        _is_enabled(config, "waitForPodsReady") or is_seen or (release in KUEUE_WAITS_FOR_PODS_READY and not is_old)
+    ):
         return None
     is_held = any(text_at(c, "reason") == "Waiting" for each in workloads if (c := each.condition("QuotaReserved")))
     timeout = stated.optional("timeout", duration_seconds, 0) or (300 if is_old else 1800)
@@ -155,7 +173,9 @@ def _pods_ready(config: Field, release: Release, index: Index) -> WaitForPodsRea
     return WaitForPodsReady(
         timeout,
         stated.optional("blockAdmission", Field.boolean, is_old or (is_held and not config.value)),
-        stated.optional("recoveryTimeout", duration_seconds, 0 if release and release < (0, 16) else timeout),
+        stated.optional(
+            "recoveryTimeout", duration_seconds, 0 if KUEUE_HAS_RECOVERY_TIMEOUT.is_ahead_of(release) else timeout
+        ),
         one_of(strategy, "timestamp", "Eviction", "Creation") == "Creation",
         None if limit is None else whole_number(limit, 0),
         whole_number(strategy.get("backoffBaseSeconds"), 60),

@@ -14,7 +14,7 @@ from reference.manifests.core.neighbours import NAMESPACE_NAME
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.kueue import GROUP
-from reference.manifests.kueue.configuration import VOLCANO_JOB, Configuration, integration_of
+from reference.manifests.kueue.configuration import VOLCANO_JOB, Configuration, integration_of, stock_kinds
 
 QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"
 WORKLOAD: Final = "kueue.x-k8s.io/workload"
@@ -106,6 +106,22 @@ class Management:
             notices.caveat(label, Caveat("managedJobsNamespaceSelector", text, job.full_name))
         if job.suspended or is_intercepted:
             pod.hold = Reason(f"{name} is suspended, and Kueue does not resume it: {cause}", ReasonCode.SUSPENDED)
+
+    def integration_doubt(self, pod: Pod, unit: Unit) -> str:
+        """Say so if Kueue queues a pod only under a configuration that is neither given nor the default one.
+
+        A Workload of the job shows that its integration is on.
+        """
+        job, release = pod.workload, self._config.release
+        if self._config.kinds is not None or not release or job is None or not pod.is_waiting:
+            return ""
+        if self._groups.owning(pod) or WORKLOAD in pod.annotations or _MANAGED in pod.labels:
+            return ""
+        kind = integration_of(job.source.group, job.source.kind) if unit is Unit.JOB else "Pod"
+        if kind.lower() in stock_kinds(release):
+            return ""
+        running = ".".join(map(str, release))
+        return f"Kueue's Configuration is not in the input, and by default {running} has no integration for {kind}"
 
     def _is_enabled(self, kind: str) -> bool:
         if self._config.kinds is None:

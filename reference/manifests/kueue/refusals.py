@@ -13,6 +13,7 @@ from typing import Final
 from reference.manifests.contents import Contents
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.release_table import KUEUE_IF_UNKNOWN, KUEUE_MOST_POD_SETS
 from reference.manifests.core.templates import mapping_at, section, text_at
 from reference.manifests.kueue.release import Release
 from reference.manifests.validation import refusal
@@ -22,8 +23,6 @@ from reference.parsing.document import Field
 _ELASTIC: Final = "kueue.x-k8s.io/elastic-job"
 _RAY_CLUSTERS: Final = {"RayCluster": (), "RayJob": ("rayClusterSpec",), "RayService": ("rayClusterConfig",)}
 """Where each kind has the spec of its cluster."""
-_MOST_POD_SETS: Final = {(0, 19): 18, (0, 18): 10, (): 8}
-"""From each release on. An unknown release has the lowest limit."""
 
 
 def note_refusals(contents: Contents, of_managed_jobs: Set[Pod], release: Release) -> None:
@@ -58,7 +57,7 @@ def _faults(job: Object, kind: str, release: Release) -> Iterator[str]:
     groups = [text_at(group, "groupName") for group in cluster.list_of("workerGroupSpecs")]
     if "head" in groups:
         yield "with a worker group named head"
-    most_pod_sets = next(count for since, count in _MOST_POD_SETS.items() if release >= since)
+    most_pod_sets = next(count for since, count in KUEUE_MOST_POD_SETS if (release or KUEUE_IF_UNKNOWN) in since)
     has_submitter = kind == "RayJob" and text_at(job.spec, "submissionMode") in ("", "K8sJobMode")
     most_groups = most_pod_sets - (2 if has_submitter else 1)  # the head and the submitter are pod sets too
     if len(groups) > most_groups:

@@ -25,8 +25,8 @@ from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.leftovers import Overdue, ended_at, true_since
 from reference.manifests.core.objects import Object, is_stored, timestamp, whole_number
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.release_table import KUEUE_FREES_QUOTA_OF_INVALID_JOBS
 from reference.manifests.kueue.configuration import Configuration
-from reference.manifests.kueue.release import frees_quota_of_invalid_jobs
 
 JOB_UID: Final = "kueue.x-k8s.io/job-uid"
 """The label that Kueue gives to the Workloads that it creates."""
@@ -70,7 +70,7 @@ class StaleWorkloads:
     def of_invalid_job(self, pods: Sequence[Pod]) -> Reason | None:
         """Return the hold of a Workload that keeps any quota that it gets, because its job neither runs nor ends."""
         job = next((pod.workload for pod in pods if pod.workload and pod.workload.is_invalid), None)
-        if job is None or frees_quota_of_invalid_jobs(self.config.release):
+        if job is None or self.config.release in KUEUE_FREES_QUOTA_OF_INVALID_JOBS:
             return None
         if job.source.metadata.get("deletionTimestamp") or any(pod.is_active and not pod.is_template for pod in pods):
             return None

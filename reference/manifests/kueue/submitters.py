@@ -12,14 +12,14 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.pods import Pod
-from reference.manifests.kueue.release import gives_flavor_to_default_submitter
+from reference.manifests.core.release_table import KUEUE_GIVES_FLAVOR_TO_SUBMITTER
 
 SUBMITTER_TEMPLATE: Final = "submitterPodTemplate"
 
 
 def submitter_doubts(builder: ClusterBuilder) -> Iterator[Caveat]:
     """Yield a caveat for each gang with a default submitter that no node takes without further tolerations."""
-    if gives_flavor_to_default_submitter(builder.release):
+    if not KUEUE_GIVES_FLAVOR_TO_SUBMITTER.is_ahead_of(builder.release):
         return
     text = (
         f"Kueue {'.'.join(map(str, builder.release))} does not give the flavor's tolerations to the submitter of a "

@@ -7,6 +7,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
+    Caveat,
+    Effect,
     Queue,
     QueueTree,
 )
@@ -88,6 +90,11 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     workloads = Workloads(builder, queues, Flavors(settings), config)
     read_workloads(workloads, units)
     note_refusals(builder.collection, {pod for pod, unit in units.items() if unit is Unit.JOB}, config.release)
+    for gang, members in builder.collection.derived.members.items():
+        doubts = (management.integration_doubt(pod, units[pod]) for pod in members if pod in units)
+        if doubt := next(filter(None, doubts), ""):
+            effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE
+            notices.caveats[Caveat("integrations.frameworks", doubt, gang, effects=effects)] = None
     notices.caveats.update(dict.fromkeys(submitter_doubts(builder)))
     builder.setup.settings = replace(builder.setup.settings, kueue=replace(settings, workloads=workloads.by_name()))
     nothing = {queues.queues.paths[name]: missing for name, missing in workloads.uncovered.items() if missing}

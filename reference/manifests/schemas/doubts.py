@@ -5,7 +5,8 @@ answer about it is unknown. The doubt is for the gangs that the object belongs t
 those of its namespace if it is a ResourceQuota, and every gang if it is a Node.
 
 An object that came from an API server was validated there. A key that our table lacks is then a newer field, and
-no mistake. It is a doubt all the same (see ``newer_fields``), but no finding.
+no mistake. It is a doubt all the same (see ``newer_fields``), but no finding. The same holds for any object under a
+release that is newer than the table.
 """
 
 from __future__ import annotations
@@ -21,7 +22,8 @@ from reference.manifests.core.objects import CORE, Object, is_dumped, is_stored
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.notices import Notices
 from reference.manifests.schemas.mistakes import EITHER_WAY, Mistake, object_mistakes
-from reference.manifests.schemas.newer_fields import newer_fields, slips
+from reference.manifests.schemas.newer_fields import newer_field_doubt, newer_fields, slips
+from reference.manifests.schemas.running_releases import RunningReleases
 from reference.manifests.validation import name_refusals
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.document import Field
@@ -56,17 +58,21 @@ def note_manifests(contents: Contents) -> bool:
 
     Return whether there is such an object, other than a Node.
     """
-    scopes = _Scopes(contents)
+    scopes, releases = _Scopes(contents), RunningReleases(contents.index)
     manifests: list[Object] = []
     live: list[Object] = []
     for obj in contents.index.objects():
         (live if is_stored(obj.field) else manifests).append(obj)
     manifests += [obj for obj in contents.unindexed.daemon_sets if not is_stored(obj.field)]
     for obj in manifests:
-        for mistake in _mistakes(obj):
-            caveat = mistake.caveat()
+        for mistake in _mistakes(obj, releases):
+            if mistake.is_unknown_key and releases.may_have_newer_keys(obj.group):
+                caveat = newer_field_doubt(mistake)
+                contents.notices.add(mistake.field, caveat.text, caveat.text, of_key=True)
+            else:
+                caveat = mistake.caveat()
+                contents.notices.finding(mistake.field, caveat.text, of_key=True)
             scopes.note(obj, caveat)
-            contents.notices.finding(mistake.field, caveat.text, of_key=True)
     for obj in live:
         find_doubts = newer_fields if obj.kind in _LIMITS_AND_RULES or scopes.may_be_edited(obj) else slips
         for caveat in find_doubts(obj.field, obj.group, obj.kind):
@@ -75,8 +81,9 @@ def note_manifests(contents: Contents) -> bool:
     return any(obj.kind != "Node" for obj in manifests)
 
 
-def _mistakes(obj: Object) -> Iterator[Mistake]:
+def _mistakes(obj: Object, releases: RunningReleases) -> Iterator[Mistake]:
     yield from object_mistakes(obj.field, obj.group, obj.kind)
+    yield from releases.mistakes(obj.field, obj.group, obj.kind)
     for text in name_refusals(obj):
         yield Mistake(field=obj.name_field(), subject="metadata.name", text=text)
     if obj.kind == "AppWrapper":  # its schema allows any components
@@ -147,14 +154,18 @@ def note_configuration(config: Field, group: str, kind: str, index: Index) -> No
         for caveat in newer_fields(config, group, kind):
             index.notices.caveat(config, replace(caveat, is_about_input=False))
     else:
-        note_mistakes(config, group, kind, index.notices)
+        note_mistakes(config, group, kind, index)
 
 
-def note_mistakes(config: Field, group: str, kind: str, notices: Notices) -> None:
+def note_mistakes(config: Field, group: str, kind: str, index: Index) -> None:
     """Report the mistakes of a configuration that no scheduler has loaded yet."""
-    for mistake in object_mistakes(config, group, kind):
-        notices.caveats[Caveat(mistake.subject, mistake.text, effects=EITHER_WAY)] = None
-        notices.finding(mistake.field, mistake.text, of_key=True)
+    notices, releases = index.notices, RunningReleases(index)
+    for mistake in (*object_mistakes(config, group, kind), *releases.mistakes(config, group, kind)):
+        if mistake.is_unknown_key and releases.may_have_newer_keys(group):
+            notices.caveat(mistake.field, replace(newer_field_doubt(mistake), is_about_input=False))
+        else:
+            notices.caveats[Caveat(mistake.subject, mistake.text, effects=EITHER_WAY)] = None
+            notices.finding(mistake.field, mistake.text, of_key=True)
 
 
 def is_in_use(config: Field, index: Index) -> bool:

@@ -56,7 +56,7 @@ _LONGEST_SLIP: Final = 2
 
 def newer_fields(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
     """Return a doubt for each unknown key of a live object that may change an answer."""
-    return map(_doubt, newer_keys(obj, group, kind))
+    return map(newer_field_doubt, newer_keys(obj, group, kind))
 
 
 def newer_keys(obj: Field, group: str, kind: str) -> list[Mistake]:
@@ -87,7 +87,7 @@ def slips(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
         found += _unknown_keys(obj, group, kind, {"metadata": metadata, "spec": containers})
     if group in _GROUPS_WITH_ROOM or (not group and kind in _CORE_KINDS_WITH_ROOM):
         found += _misspelt_keys(obj, group, kind)
-    yield from dict.fromkeys(map(_doubt, found))
+    yield from dict.fromkeys(map(newer_field_doubt, found))
 
 
 def _misspelt_keys(obj: Field, group: str, kind: str) -> list[Mistake]:
@@ -177,6 +177,7 @@ def _unknown_keys(obj: Field, group: str, kind: str, checked: Mapping[str, objec
     return [mistake for mistake in unknown if _HARMLESS_PARTS.isdisjoint(mistake.field.path[len(obj.path) : -1])]
 
 
-def _doubt(key: Mistake) -> Caveat:
+def newer_field_doubt(key: Mistake) -> Caveat:
+    """Return the doubt about an unknown key that may be valid."""
     text = f"{key.subject} is a newer field or a slip in an edited copy, and is not modelled"
     return Caveat(key.subject, text, effects=EITHER_WAY, is_about_input=True)

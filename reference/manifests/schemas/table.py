@@ -31,6 +31,8 @@ class Table(msgspec.Struct, frozen=True):
     other_kinds: dict[str, list[str]]
     """By API group, the kinds that we do not read."""
     structs: dict[str, dict[str, str]]
+    added_keys: dict[str, dict[str, str]]
+    """By ``GROUP/KIND`` of Kueue and Volcano, the branch that added each key that the oldest compared one lacks."""
 
 
 @functools.cache

@@ -28,6 +28,7 @@ from reference.manifests.assembly.slices import Slices, slice_part
 from reference.manifests.core.neighbours import read_label_selector
 from reference.manifests.core.objects import CORE, whole_number
 from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.release_table import VOLCANO_GROUPS_WITHOUT_LABEL_KEYS
 from reference.manifests.kubernetes.resource_quotas import is_over_quota
 from reference.manifests.volcano import QUEUE_NAME
 from reference.manifests.volcano.configuration import parse_bool
@@ -119,7 +120,21 @@ class VolcanoGangs:
         selector = read_label_selector(policy.get("labelSelector")) if policy.get("labelSelector") else ()
         chosen = [p for p in parts if any(matches_all(selector, pod.labels.raw) for pod in p.pods)]
         rest = [part for part in parts if part not in chosen]
+        if not policy.get("matchLabelKeys"):
+            self._note_missing_label_keys(policy, sum(part.size for part in chosen), group)
         return [*rest, *self._sliced(policy, _SUB_GROUPS, chosen, composites, group)]
+
+    def _note_missing_label_keys(self, policy: Field, pods: int, group: PodGroup) -> None:
+        """The model divides the pods by their number, but Volcano does so by the values of these labels."""
+        if self._builder.release not in VOLCANO_GROUPS_WITHOUT_LABEL_KEYS:
+            formed = f"no sub-group before release {VOLCANO_GROUPS_WITHOUT_LABEL_KEYS.first}"
+        elif pods > whole_number(policy.get("subGroupSize"), 1, 1):
+            formed = "a single sub-group of all its pods"
+        else:
+            return
+        text = f"of a subGroupPolicy without matchLabelKeys, Volcano forms {formed}"
+        effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE
+        self._notices.caveat(policy, Caveat("spec.subGroupPolicy", text, group.name, effects=effects))
 
     def _note_namespace_queue(self, gang: str, group: PodGroup) -> None:
         namespace = self._builder.index.find(CORE, "Namespace", group.source.namespace)

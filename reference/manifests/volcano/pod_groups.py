@@ -23,7 +23,8 @@ from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import Pod, PodState
-from reference.manifests.core.releases import Version, is_before
+from reference.manifests.core.release_table import VOLCANO_READS_MIN_MEMBER, VOLCANO_READS_TOPOLOGY_ANNOTATIONS
+from reference.manifests.core.releases import Version
 from reference.manifests.volcano import GROUP, GROUP_NAME, MIN_MEMBER, QUEUE_LABEL, QUEUE_NAME
 from reference.manifests.volcano import GROUP_NAMES as GROUP_NAMES
 from reference.manifests.volcano.deleted_groups import uncharged_pods
@@ -34,8 +35,6 @@ from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
 
 TASK: Final = "volcano.sh/task-spec"
-MIN_MEMBER_SINCE: Final = (1, 12)
-_TOPOLOGY_ANNOTATIONS_SINCE: Final = (1, 13)
 _NO_PODS_TO_COME: Final = Reason("it has no pods, and no job that will create them", ReasonCode.SHORT_OF_PODS, orphan=1)
 _JOB_HAS_ENDED: Final = Reason("its job has ended, and left the PodGroup behind", ReasonCode.SHORT_OF_PODS, orphan=1)
 
@@ -136,7 +135,7 @@ def _request(pod: Pod) -> GangRequest | None:
 
 def annotated_minimum(pod: Pod, release: Version = ()) -> int:
     """Return the minMember that Volcano's own controller gives the PodGroup of a pod."""
-    if is_before(release, MIN_MEMBER_SINCE):
+    if VOLCANO_READS_MIN_MEMBER.is_ahead_of(release):
         return 1
     stated = own.string() if (own := pod.owner_annotation(MIN_MEMBER)) else ""
     return int(stated) if stated.isdecimal() and len(stated) < 10 else 1
@@ -291,7 +290,7 @@ def _queue(pod: Pod, builder: ClusterBuilder) -> str:
 def _annotated_topology(pod: Pod, release: Version) -> Field | None:
     """Return the networkTopology that the PodGroup controller makes from a pod's annotations."""
     mode, tier = (pod.annotations.raw.get(f"volcano.sh/network-topology-{key}", "") for key in ("mode", "highest-tier"))
-    if not (mode or tier) or is_before(release, _TOPOLOGY_ANNOTATIONS_SINCE):
+    if not (mode or tier) or VOLCANO_READS_TOPOLOGY_ANNOTATIONS.is_ahead_of(release):
         return None
     highest = int(tier) if tier.isdecimal() and len(tier) < 10 else None
     spec = {"mode": "soft" if mode.lower() == "soft" else "hard", "highestTierAllowed": highest}

@@ -14,7 +14,8 @@ from reference.manifests.assembly.queue_system import Groups, QueueSystem, Syste
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.core.releases import Version, is_before
+from reference.manifests.core.release_table import VOLCANO_READS_MIN_MEMBER
+from reference.manifests.core.releases import Version
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.volcano import GROUP, GROUP_NAMES, MIN_MEMBER, QUEUE_LABEL, QUEUE_NAME, TOPOLOGY_GROUP
 from reference.manifests.volcano.configuration import read_configuration, scheduler_conf
@@ -86,11 +87,11 @@ def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> Vo
 
 def _why_no_gang(group: PodGroup, pod: Pod, settings: VolcanoSettings, release: Version) -> str:
     """If an operator makes no PodGroup, Volcano makes one with a minimum of 1."""
-    from reference.manifests.volcano.pod_groups import MIN_MEMBER_SINCE, annotated_minimum
+    from reference.manifests.volcano.pod_groups import annotated_minimum
 
     if group.minimum <= 1:
         asked = pod.workload.gang.minimum if pod.workload and pod.workload.gang else None
-        if not asked and annotated_minimum(pod) > 1 and is_before(release, MIN_MEMBER_SINCE):
+        if not asked and annotated_minimum(pod) > 1 and VOLCANO_READS_MIN_MEMBER.is_ahead_of(release):
             return f"Volcano reads {MIN_MEMBER} only from release 1.12"
         asked = asked or annotated_minimum(pod)
         return "the minMember of its PodGroup is not that of the job" if asked > 1 else ""

@@ -67,7 +67,7 @@ def note_unknown_keys(conf: Field, index: Index) -> None:
             if mistake.is_unknown_key:
                 ignored.note(mistake.field, "key", mistake.subject)
     else:
-        note_mistakes(conf, *_SCHEMA, index.notices)
+        note_mistakes(conf, *_SCHEMA, index)
     for tier in conf.list_of("tiers"):
         for plugin in tier.list_of("plugins"):
             name = text_at(plugin, "name")

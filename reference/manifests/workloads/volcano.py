@@ -17,6 +17,7 @@ from reference.manifests.core.mounts import with_shared_claim
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from reference.manifests.core.priorities import number
+from reference.manifests.core.release_table import VOLCANO_PENDING_NAMES_TASK
 from reference.manifests.core.releases import running_tag, version_of
 from reference.manifests.core.requests import effective_request, stated_requests
 from reference.manifests.core.templates import (
@@ -42,8 +43,6 @@ _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated",
 _MAX_RETRY: Final = 3
 _WITH_SERVICE: Final = frozenset({"svc", "mpi", "pytorch", "ray", "tensorflow"})
 """The plugin svc creates a Service for the Job, and the webhook adds it to the other plugins."""
-_PENDING_NAMES_TASK: Final = (1, 14)
-"""In earlier releases, the event PodPending has no task (commit 83a4868f8)."""
 _ON_EVICTION: Final = {
     **dict.fromkeys(("AbortJob", "TerminateJob", "CompleteJob"), PodLoss.ABORT),
     "RestartJob": PodLoss.RESTART,
@@ -132,7 +131,9 @@ def _controller(obj: Object, pod_sets: Sequence[PodSet], index: Index) -> Contro
         reaction = either([_after_eviction(policies, pods, code) for code in EVICTION_CODES], "exitCode")
         if reaction[0] is not PodLoss.REPLACE:
             rules.append((pods.name, *reaction))
-        if any(map(_timeout, policies)) and () < version_of(running_tag(index, "volcano")) < _PENDING_NAMES_TASK:
+        if any(map(_timeout, policies)) and VOLCANO_PENDING_NAMES_TASK.is_ahead_of(
+            version_of(running_tag(index, "volcano"))
+        ):
             deadlines[pods.name] = _pending_seconds(spec.list_of("policies"), None, retries)
         else:
             deadlines[pods.name] = _pending_seconds(policies, pods, retries)

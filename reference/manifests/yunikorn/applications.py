@@ -97,7 +97,7 @@ class ApplicationReader:
         origin = self._origins.find(name, pods)
         if origin is None and not any(pod.is_active for pod in pods):
             return
-        user = user_of(pods[0], self._builder.notices)
+        user = user_of(pods[0], self._builder.notices, self._builder.release)
         header = Application(name, self._queues.queue_of(name, pods, user), (), user=user)
         pods = self._without_leftovers(header, pods)
         active = [pod for pod in pods if pod.is_active]

@@ -6,14 +6,14 @@ import bisect
 import enum
 import functools
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from reference.cluster import Reason, Resources, total
 from reference.cluster.flavor_quota import FlavorResource, usage_of
 from reference.cluster.flavors import flavor_groups
-from reference.cluster.settings.kueue import PodSet, PodSetAssignment, PreemptionPolicy, ResourceGroup
+from reference.cluster.settings.kueue import KueueChange, PodSet, PodSetAssignment, PreemptionPolicy, ResourceGroup
 from reference.schedulers.kueue.preemption import Preemption
 from reference.schedulers.kueue.state import State, WorkloadState
 
@@ -169,7 +169,7 @@ class Nominator:
             fits = {key: self._fit(key, amount) for key, amount in needed.items()}
             short = (key for key, fit in fits.items() if fit.mode is not Mode.FIT)
             shortages += [Shortage(key, needed[key], max(self.queue.available(key), 0)) for key in short]
-            worst = min(fits.values(), key=self._preference)
+            worst = self._overall(fits.values())
             if worst.mode is Mode.FIT:
                 fitting.append(quota.flavor)
             is_enough = worst.mode >= (Mode.PREEMPT if spec.stop_when_can_preempt else Mode.FIT)
@@ -185,6 +185,12 @@ class Nominator:
         result.mismatches += mismatches
         result.passed_over += fitting
         return chosen, index
+
+    def _overall(self, fits: Collection[_Fit]) -> _Fit:
+        """Return how a flavor fits, given how each of its resources does."""
+        if KueueChange.COMBINES_BORROWING_AND_PREEMPTION in self.state.settings.changes:
+            return _Fit(min(fit.mode for fit in fits), max(fit.borrowing for fit in fits))
+        return min(fits, key=self._preference)
 
     def _preference(self, fit: _Fit) -> tuple[int, ...]:
         if fit.mode is Mode.NO_FIT:
@@ -202,11 +208,16 @@ class Nominator:
         preempts_to_borrow = spec.borrow_within_cohort is not PreemptionPolicy.NEVER or (
             self.state.settings.fair_sharing and spec.reclaim_within_cohort is not PreemptionPolicy.NEVER
         )
-        if amount > queue.capacity(key) or not (amount <= queue.nominal[key] or lender.parent or preempts_to_borrow):
+        may_preempt = bool(amount <= queue.nominal[key] or lender.parent or preempts_to_borrow)
+        may_try_own_queue = (
+            KueueChange.PREEMPTS_IN_QUEUE_TO_BORROW in self.state.settings.changes
+            and spec.within_cluster_queue is not PreemptionPolicy.NEVER
+        )
+        if amount > queue.capacity(key) or not (may_preempt or may_try_own_queue):
             return _Fit(Mode.NO_FIT)
         victims = Preemption(self.state, self.workload, {key: amount}, [key]).victims()
         if not victims:
-            return _Fit(Mode.NO_VICTIMS, lender.height)
+            return _Fit(Mode.NO_VICTIMS, lender.height) if may_preempt else _Fit(Mode.NO_FIT)
         with self.state.without(victims):
             mode = Mode.PREEMPT if any(each.queue is queue for each in victims) else Mode.RECLAIM
             return _Fit(mode, queue.lender(key, amount).height)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from reference.cluster.flavor_quota import FlavorResource, QuotaNode
-from reference.cluster.settings.kueue import FairStrategy, PreemptionPolicy
+from reference.cluster.settings.kueue import FairStrategy, KueueChange, PreemptionPolicy
 from reference.schedulers.kueue.fair_sharing import Share, share
 from reference.schedulers.kueue.state import State, WorkloadState
 
@@ -39,14 +39,16 @@ class Preemption:
         own = self.preemptor.queue
         queues = [] if own.spec.within_cluster_queue is PreemptionPolicy.NEVER else [own]
         if own.spec.reclaim_within_cohort is not PreemptionPolicy.NEVER:
-            queues += [q for q in own.path()[-1].walk() if q is not own and q.spec.active and self._borrows(q)]
+            borrowers = (queue for queue in own.path()[-1].walk() if queue is not own and self._borrows(queue))
+            with_stopped = self._has(KueueChange.RECLAIMS_FROM_STOPPED_QUEUES)
+            queues += [queue for queue in borrowers if queue.spec.active or with_stopped]
         holders = {each for queue in queues for key in self.contested for each in self.state.holding(queue, key)}
         candidates = [each for each in holders if may_evict(self.preemptor, each)]
         if not candidates or not self._fits_without(candidates):
             return []
         candidates.sort(key=self._order)
         if self.state.settings.fair_sharing:
-            return self._minimal(self._by_share(candidates), may_borrow=True)
+            return self._fair(candidates)
         return self._classical(candidates)
 
     def reclaims_while_borrowing(self, victim: WorkloadState) -> bool:
@@ -54,6 +56,9 @@ class Preemption:
         if self.state.settings.fair_sharing or victim.queue is self.preemptor.queue:
             return False
         return self._entitled_subtree() in victim.queue.path() and self._yields_to_borrower(victim)
+
+    def _has(self, change: KueueChange) -> bool:
+        return change in self.state.settings.changes
 
     def _yields_to_borrower(self, victim: WorkloadState) -> bool:
         spec = self.preemptor.queue.spec
@@ -119,8 +124,10 @@ class Preemption:
         forbidden = spec.borrow_within_cohort is PreemptionPolicy.NEVER
         while_borrowing = [c for c in candidates if c.queue is own or c in reclaimable or self._yields_to_borrower(c)]
         is_full = any(own.borrows(key, 1) for key in self.contested)
-        if all(each.queue is own for each in candidates) or (forbidden and is_full):
+        if all(each.queue is own for each in candidates):
             attempts = [True]
+        elif forbidden and is_full:
+            attempts = [True, False] if self._has(KueueChange.RECLAIMS_AT_NOMINAL_QUOTA) else [True]
         else:
             attempts = [False, True] if forbidden and not reclaimable else [True, False]
         for may_borrow in attempts:
@@ -151,24 +158,81 @@ class Preemption:
         with self.state.without([victim]):
             return ours <= share(theirs)
 
-    def _by_share(self, candidates: list[WorkloadState]) -> Iterator[WorkloadState]:
-        own, strategies = self.preemptor.queue, self.state.settings.fair_sharing
-        within_nominal = not any(own.borrows(key, self.usage.get(key, 0)) for key in self.contested)
-        within_nominal &= self.state.settings.preempts_within_nominal
-        spared = []
-        for line in self._lines(candidates):
-            while line:
-                each = line.popleft()
-                if each.queue is own or within_nominal or self._is_fair(each, strategies[0]):
-                    yield each
-                    break
-                spared.append(each)
-        if len(strategies) <= 1:
+    def _fair(self, candidates: list[WorkloadState]) -> list[WorkloadState]:
+        """Return the victims under fair sharing."""
+        entitled: set[WorkloadState] = set()
+        victims = self._minimal(self._by_share(candidates, entitled), may_borrow=True)
+        if not self._has(KueueChange.FAIR_VERIFIES_VICTIMS) or self._stay_fair(victims, entitled):
+            return victims
+        if not self._has(KueueChange.FAIR_FALLS_BACK_TO_OWN_QUEUE):
+            return []
+        return self._minimal((each for each in candidates if each.queue is self.preemptor.queue), may_borrow=True)
+
+    def _stay_fair(self, victims: list[WorkloadState], entitled: set[WorkloadState]) -> bool:
+        """Return whether each eviction in another queue is still justified once all ``victims`` have gone."""
+        with self.state.without(victims):
+            for victim in victims:
+                if victim.queue is self.preemptor.queue or (victim in entitled and self._is_within_nominal(victim)):
+                    continue
+                ours = self._share(_branch(self.preemptor.queue, victim.queue)[-1])
+                theirs = _branch(victim.queue, self.preemptor.queue)[-1]
+                final = share(theirs)
+                victim.queue.charge(victim.usage)
+                initial = share(theirs)
+                victim.queue.charge(victim.usage, -1)
+                passes = {FairStrategy.INITIAL_SHARE: ours < initial, FairStrategy.FINAL_SHARE: ours <= final}
+                if not any(passes[strategy] for strategy in self.state.settings.fair_sharing):
+                    return False
+        return True
+
+    def _is_within_nominal(self, victim: WorkloadState | None = None) -> bool:
+        """Return whether the preemptor only takes back its nominal quota, so that the shares do not matter.
+
+        Newer releases ask that for each ``victim``, about the preemptor's side of the tree.
+        """
+        own = self.preemptor.queue
+        node = _branch(own, victim.queue)[-1] if victim and self._has(KueueChange.FAIR_NOMINAL_OF_COHORTS) else own
+        requested = [key for key, amount in self.usage.items() if amount > 0]
+        keys = requested if self._has(KueueChange.FAIR_NOMINAL_COVERS_ALL_REQUESTS) else self.contested
+        own.charge(self.usage)
+        borrows = any(map(node.borrows, keys))
+        own.charge(self.usage, -1)
+        return self.state.settings.preempts_within_nominal and not borrows
+
+    def _by_share(self, candidates: list[WorkloadState], entitled: set[WorkloadState]) -> Iterator[WorkloadState]:
+        """Yield the victims in order. Those that are taken whatever their share are also added to ``entitled``."""
+        spared: list[WorkloadState] = []
+        has_own_victim = False
+        for victim in self._by_first_strategy(candidates, entitled, spared):
+            has_own_victim |= victim.queue is self.preemptor.queue
+            yield victim
+        if has_own_victim and self._has(KueueChange.FAIR_RETRIES_SPARED_VICTIMS):
+            retried, spared = spared, []
+            yield from self._by_first_strategy(retried, entitled, spared)
+        if len(self.state.settings.fair_sharing) <= 1:
             return
         for line in self._lines(spared):
             if self._is_fair(line[0], FairStrategy.INITIAL_SHARE):
                 yield line[0]
             line.clear()
+
+    def _by_first_strategy(
+        self, candidates: list[WorkloadState], entitled: set[WorkloadState], spared: list[WorkloadState]
+    ) -> Iterator[WorkloadState]:
+        """Yield the victims that the first strategy allows, and add the other candidates to ``spared``."""
+        asks_each_time = self._has(KueueChange.FAIR_NOMINAL_OF_COHORTS)
+        within_nominal_at_first = self._is_within_nominal()
+        for line in self._lines(candidates):
+            if line[0].queue is self.preemptor.queue:
+                yield line.popleft()
+            elif self._is_within_nominal(line[0]) if asks_each_time else within_nominal_at_first:
+                entitled.add(line[0])
+                yield line.popleft()
+            else:
+                while line and not self._is_fair(line[0], self.state.settings.fair_sharing[0]):
+                    spared.append(line.popleft())
+                if line:
+                    yield line.popleft()
 
     def _lines(self, candidates: list[WorkloadState]) -> Iterator[deque[WorkloadState]]:
         """Yield the candidates of the queue with the highest share, until the caller has consumed them all."""
@@ -177,11 +241,20 @@ class Preemption:
         for each in candidates:
             lines.setdefault(each.queue, deque()).append(each)
 
+        only_contested = self._has(KueueChange.FAIR_VICTIMS_BORROW_WHAT_IS_CONTESTED)
+        cohorts_win_ties = not self._has(KueueChange.FAIR_TIES_GO_BY_VICTIM)
+
+        def is_exposed(node: QuotaNode) -> bool:
+            return node in path or any(map(node.borrows, self.contested if only_contested else node.nominal))
+
+        def standing(node: QuotaNode) -> tuple[Share, bool]:
+            return self._share(node), cohorts_win_ties and bool(node.children)
+
         def highest(node: QuotaNode) -> deque[WorkloadState] | None:
-            borrowers = (child for child in node.children if child in path or any(map(child.borrows, child.nominal)))
+            borrowers = filter(is_exposed, node.children)
             found = {child: line for child in borrowers if (line := highest(child))}
             order = sorted(found, key=lambda child: self._order(found[child][0]))
-            return found[max(order, key=lambda c: (self._share(c), bool(c.children)))] if found else lines.get(node)
+            return found[max(order, key=standing)] if found else lines.get(node)
 
         while line := highest(path[-1]):
             yield line

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import resource_name, show
-from reference.cluster.settings.kueue import PreemptionPolicy, Workload
+from reference.cluster.settings.kueue import KueueChange, PreemptionPolicy, Workload
 from reference.errors import sample
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.assignment import Nomination
@@ -90,7 +90,10 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
         limit = next((q for q in queue.path() if key in q.ceiling and q.usage[key] + needed > q.ceiling[key]), queue)
         if holders := [each for each in run.state.holding(limit, key) if each.usage[key]]:
             details["holder"] = holders[0].name
-            parts += [f"held by {sample([each.name for each in holders], 3)}", _why_no_victims(workload, holders)]
+            parts += [
+                f"held by {sample([each.name for each in holders], 3)}",
+                _why_no_victims(workload, holders, run.state.settings.changes),
+            ]
     if found.passed_over:
         details["passed_over"] = found.passed_over[0]
         parts.append(
@@ -101,12 +104,13 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
     return Reason(text, ReasonCode.QUOTA_HELD if held else ReasonCode.QUOTA, queue=queue.spec.name, **details)
 
 
-def _why_no_victims(workload: WorkloadState, holders: list[WorkloadState]) -> str:
+def _why_no_victims(workload: WorkloadState, holders: list[WorkloadState], changes: tuple[KueueChange, ...]) -> str:
     spec = workload.queue.spec
     preempts = not (spec.within_cluster_queue is spec.reclaim_within_cohort is PreemptionPolicy.NEVER)
     if preempts and any(may_evict(workload, each) for each in holders):
         if all(each.queue is workload.queue for each in holders):
-            return "preemption would not free enough within the nominal quota"
+            may_borrow = KueueChange.PREEMPTS_IN_QUEUE_TO_BORROW in changes
+            return "preemption would not free enough" + ("" if may_borrow else " within the nominal quota")
         return "preemption would not free enough: only borrowed quota is reclaimed, within the limits on borrowing"
     policies = {
         True: ("withinClusterQueue", spec.within_cluster_queue),

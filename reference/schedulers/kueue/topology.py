@@ -10,7 +10,15 @@ from reference.cluster import PODS, Cluster, Constraints, Node, Reason, ReasonCo
 from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
 from reference.cluster.gang import with_one_pod
 from reference.cluster.node import NODE_LOSS
-from reference.cluster.settings.kueue import Domain, PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
+from reference.cluster.settings.kueue import (
+    Domain,
+    KueueChange,
+    PodSet,
+    PodSetAssignment,
+    ResourceFlavor,
+    TopologyRequest,
+    Workload,
+)
 from reference.errors import sample
 from reference.framework.scores import HOSTNAME
 
@@ -24,12 +32,17 @@ class _Leaves:
 
     def __init__(self, flavor: ResourceFlavor, cluster: Cluster) -> None:
         self.flavor = flavor
+        changes = cluster.settings.kueue.changes if cluster.settings.kueue else ()
+        self.packs_parents = KueueChange.PACKS_PARENT_DOMAINS in changes
+        self._checks_nodes = KueueChange.CHECKS_NODES_OF_DOMAINS in changes and flavor.levels[-1] != HOSTNAME
+        self._node_capacity: dict[str, Counter[str]] = {}
+        """Like ``capacity``, by node. Kueue knows only the domain of a Workload, so ``used`` has no such twin."""
         self.capacity: defaultdict[Path, Counter[str]] = defaultdict(Counter)
         self.used: defaultdict[Path, Counter[str]] = defaultdict(Counter)
         self.of_node: dict[str, Path] = {}
         self.of_host: dict[str, Path] = {}
-        self._nodes: dict[Path, Node] = {}
-        self._eligible: dict[Constraints, list[Path]] = {}
+        self._nodes: defaultdict[Path, list[Node]] = defaultdict(list)
+        self._eligible: dict[Constraints, dict[Path, list[Node]]] = {}
         self._rooms: dict[tuple[Constraints, Resources, bool], tuple[dict[Path, int], int]] = {}
         """The last room of each kind of pod, with the length of ``_changed`` at that time."""
         self._changed: list[Path] = []
@@ -47,8 +60,15 @@ class _Leaves:
                 # An unavailable node has no capacity, but pods that were assigned to it still wait for it.
                 capacity = self.capacity[path]
                 if node.schedulable and not any(taint.key in NODE_LOSS for taint in node.taints):
-                    capacity.update({PODS: 2**31, **free[node.name]})
-                    self.of_node[node.name], self._nodes[path] = path, node
+                    self._node_capacity[node.name] = Counter({PODS: 2**31, **free[node.name]})
+                    capacity.update(self._node_capacity[node.name])
+                    self.of_node[node.name] = path
+                    self._nodes[path].append(node)
+
+    def add_capacity(self, node: str, amounts: Resources) -> None:
+        """Give back the room of a bound pod that ``used`` will count."""
+        self.capacity[self.of_node[node]].update(amounts)
+        self._node_capacity[node].update(amounts)
 
     def charge(self, path: Path, amounts: Iterable[tuple[str, int]], count: int) -> None:
         """Add ``count`` pods to a leaf."""
@@ -64,7 +84,11 @@ class _Leaves:
 
         def fitting(path: Path, usages: Sequence[Mapping[Path, Counter[str]]]) -> int:
             capacity, used = self.capacity[path], [each[path] for each in usages if path in each]
-            return max(min([(capacity[name] - sum([each[name] for each in used])) // n for name, n in request]), 0)
+            count = max(min([(capacity[name] - sum([each[name] for each in used])) // n for name, n in request]), 0)
+            if not self._checks_nodes:
+                return count
+            of_nodes = (self._node_capacity[node.name] for node in self._usable(pod_set)[path])
+            return min(count, sum(max(min(free[name] // n for name, n in request), 0) for free in of_nodes))
 
         key, others = (pod_set.constraints, pod_set.request, if_empty), [] if if_empty else [self.used]
         if key in self._rooms:
@@ -77,12 +101,19 @@ class _Leaves:
         self._rooms[key] = room, len(self._changed)
         return room | {path: fitting(path, [*others, *taken]) for each in taken for path in each if path in room}
 
-    def _usable(self, pod_set: PodSet) -> list[Path]:
-        """Taints and selectors count only if the leaves are nodes."""
+    def _usable(self, pod_set: PodSet) -> dict[Path, list[Node]]:
+        """Return the leaves that may take the pods, with their nodes that may.
+
+        Older releases look at taints and selectors only if the leaves are nodes.
+        """
         if pod_set.constraints not in self._eligible:
             rules = with_flavors(pod_set.constraints, pod_set, [self.flavor])
-            paths = (p for p, node in self._nodes.items() if self.flavor.levels[-1] != HOSTNAME or node.admits(rules))
-            self._eligible[pod_set.constraints] = sorted(paths)
+            filters = self._checks_nodes or self.flavor.levels[-1] == HOSTNAME
+            self._eligible[pod_set.constraints] = {
+                path: admitting
+                for path in sorted(self._nodes)
+                if (admitting := [node for node in self._nodes[path] if not filters or node.admits(rules)])
+            }
         return self._eligible[pod_set.constraints]
 
     def domains(self, counts: Mapping[Path, int]) -> tuple[Domain, ...]:
@@ -122,7 +153,7 @@ class Topologies:
                 bound, assigned = Counter[Path](), Counter[Path]()
                 for pod in self._pods.get(workload.name, ()):
                     if pod.task_group in pod_set.task_groups and (path := leaves.of_node.get(pod.node)):
-                        leaves.capacity[path].update(pod.resources)
+                        leaves.add_capacity(pod.node, pod.resources)
                         bound[path] += 1
                 for domain in assignment.domains:
                     path = leaves.of_host.get(dict(domain.labels).get(HOSTNAME, ""), _path(domain))
@@ -190,7 +221,7 @@ def _place_group(
 ) -> dict[PodSet, dict[Path, int]] | Reason:
     """Place a pod set, or workers with their leader in the tightest domain that holds both."""
     group = sorted(group, key=lambda each: -each.count)
-    workers = _Search(leaves.flavor, group[0], leaves.room(group[0], [own], if_empty=if_empty))
+    workers = _Search(leaves, group[0], leaves.room(group[0], [own], if_empty=if_empty))
     if len(group) == 1:
         return {group[0]: counts} if (counts := workers.place()) else workers.reason(leaves)
     for domain in workers.candidates():
@@ -200,7 +231,7 @@ def _place_group(
             for each in order:
                 every = leaves.room(each, taken, if_empty=if_empty)
                 room = {path: n for path, n in every.items() if path[: len(domain)] == domain}
-                placed[each] = _Search(leaves.flavor, each, room).place()
+                placed[each] = _Search(leaves, each, room).place()
                 taken.append({path: _pods(each, n) for path, n in placed[each].items()})
             if all(placed.values()):
                 return placed
@@ -212,8 +243,10 @@ def _place_group(
 class _Search:
     """Best fit for a required or preferred level, and least free capacity for an unconstrained pod set."""
 
-    def __init__(self, flavor: ResourceFlavor, pod_set: PodSet, room: Mapping[Path, int]) -> None:
-        self.flavor, self.pod_set = flavor, pod_set
+    def __init__(self, leaves: _Leaves, pod_set: PodSet, room: Mapping[Path, int]) -> None:
+        self.flavor = flavor = leaves.flavor
+        self.pod_set = pod_set
+        self._packs_parents = leaves.packs_parents
         self.request = request = pod_set.topology or TopologyRequest()
         depths = {level: i + 1 for i, level in enumerate(flavor.levels)}
         self.slice_depth = depths.get(request.slice_level, len(depths))
@@ -236,7 +269,14 @@ class _Search:
         wider = () if self.request.required else range(self.depth - 1, -1, -1) if self.request.level else (0,)
         for depth in (self.depth, *wider):
             fitting = (path for path in self.levels[depth] if self.slices[path] >= self.needed)
-            yield from sorted(fitting, key=lambda path: (self.slices[path], self.pods[path], path))
+            yield from sorted(
+                fitting, key=lambda path: (self.slices[path], self.pods[path], self._parents_room(path), path)
+            )
+
+    def _parents_room(self, path: Path) -> list[tuple[int, int]]:
+        """Return what breaks a tie between domains: the room of those around it, from the narrowest on."""
+        depths = range(len(path) - 1, 0, -1) if self._packs_parents else ()
+        return [(self.slices[path[:depth]], self.pods[path[:depth]]) for depth in depths]
 
     def place(self) -> dict[Path, int]:
         """Return the pods per leaf, or nothing if they do not fit."""
@@ -245,7 +285,8 @@ class _Search:
             return {}
         chosen, depth = {start: self.needed}, len(start)
         if not start and not self.request.level:
-            chosen, depth = self._fill(self.levels[self.depth], self.needed, self.slices), self.depth
+            chosen = self._fill(self.levels[self.depth], self.needed, self.slices, by_parents=True)
+            depth = self.depth
         for _ in range(depth, self.slice_depth):
             chosen = self._fill((c for path in chosen for c in self.children[path]), self.needed, self.slices)
         chosen = {path: slices * self.request.slice_size for path, slices in chosen.items()}
@@ -254,9 +295,16 @@ class _Search:
             chosen = {path: count for part in parts for path, count in part.items()}
         return chosen
 
-    def _fill(self, domains: Iterable[Path], needed: int, room: Counter[Path]) -> dict[Path, int]:
+    def _fill(
+        self, domains: Iterable[Path], needed: int, room: Counter[Path], *, by_parents: bool = False
+    ) -> dict[Path, int]:
+        """Spread ``needed`` over domains. Kueue breaks ties ``by_parents`` only at the level where it starts."""
         sign = -1 if self.request.level else 1
-        order = sorted(domains, key=lambda path: (sign * self.slices[path], self.pods[path], path))
+
+        def rank(path: Path) -> tuple[int, int, list[tuple[int, int]], Path]:
+            return sign * self.slices[path], self.pods[path], self._parents_room(path) if by_parents else [], path
+
+        order = sorted(domains, key=rank)
         chosen = {}
         for i, path in enumerate(order):
             if room[path] >= needed:

@@ -14,6 +14,11 @@ from reference.cluster import NOTHING, PODS, Cluster, QueueTree, Resources
 from reference.cluster import Queue as ClusterQueue
 from reference.cluster.settings.volcano import PluginSettings, QueueStatus, VolcanoSettings
 from reference.errors import InputError
+from reference.manifests.core.release_table import (
+    VOLCANO_HIDES_PODS_ON_HOST,
+    VOLCANO_SCORES_CHANGE_OF_BALANCE,
+    VOLCANO_SHOWS_PODS_ON_HOST,
+)
 from reference.manifests.core.releases import version_of
 from reference.schedulers.names import running_name
 from reference.schedulers.volcano.api import ROOT, Queue
@@ -34,11 +39,6 @@ _POINTS: Final = {
     "enabledAllocatable": Point.ALLOCATABLE,
 }
 
-_SCORES_CHANGE_OF_BALANCE: Final = (1, 16)
-"""The score changed in the libraries of Kubernetes 1.36 (kubernetes#135573). Volcano 1.15 has those of 1.35."""
-_HIDES_PODS_ON_HOST: Final = (1, 13), (1, 15, 1)
-"""From the first release and before the second, the score of spreading gets each node without its pods (a280b771d)."""
-
 
 def own_settings(cluster: Cluster, options: Options) -> VolcanoSettings | None:
     """Return the cluster's settings if they apply. The editions of 2019 had other plugins."""
@@ -57,7 +57,6 @@ def installation(cluster: Cluster, options: Options) -> tuple[Configuration, lis
     if not any(each.name == "predicates" and Point.PREDICATE in each.points for tier in tiers for each in tier):
         tiers.append([PluginOption("predicates")])  # the reader's caveat says so
     release = version_of(cluster.release) if cluster.system == "volcano" else ()
-    broken_in, repaired_in = _HIDES_PODS_ON_HOST
     configuration = Configuration(
         tuple(action for action in settings.actions if action in ACTIONS),
         tuple(map(tuple, tiers)),
@@ -66,8 +65,8 @@ def installation(cluster: Cluster, options: Options) -> tuple[Configuration, lis
         disruption_budgets=tuple(budget.for_scheduler(running_name) for budget in cluster.disruption_budgets),
         updates_status=True,
         rounds_shares=True,
-        scores_final_balance=() < release < _SCORES_CHANGE_OF_BALANCE,
-        spreads_over_hosts=not broken_in <= release < repaired_in,
+        scores_final_balance=VOLCANO_SCORES_CHANGE_OF_BALANCE.is_ahead_of(release),
+        spreads_over_hosts=release not in VOLCANO_HIDES_PODS_ON_HOST or release in VOLCANO_SHOWS_PODS_ON_HOST,
     )
     statuses = {each.name: each for each in settings.queues}
     queues = []

@@ -1,6 +1,6 @@
-"""Writes the table of valid keys: ``python -m tests.helpers.reference.upstream_schemas FOLDER``.
+"""Adds releases to the table of valid keys: ``python -m tests.helpers.reference.upstream_schemas FOLDER``.
 
-FOLDER holds ``PROJECT/RELEASE/FILE``, and the table's ``sources`` list the releases that it was last made from.
+FOLDER holds ``PROJECT/RELEASE/FILE``, and the table's ``sources`` list the releases that it has so far.
 A file is Kubernetes' OpenAPI document (``*.json``), a CustomResourceDefinition (``*.yaml``), or the Go structs of a
 scheduler's configuration (``*.go``), which has no other schema. All are read as text, and nothing is built or run.
 
@@ -19,6 +19,7 @@ from typing import Any, Final
 
 import yaml
 
+from reference.manifests.core.releases import version_of
 from reference.manifests.known_kinds import known_kinds
 from reference.manifests.schemas.table import FILE
 
@@ -145,13 +146,45 @@ class Table:
             if _GO_KINDS.fullmatch(name) or "TypeMeta" in bodies[name]:
                 self.kinds.setdefault((group, name), {})[version] = known[name]
 
-    def add_later_releases(self) -> None:
-        """Add what upstream has documented after the last release whose schemas we had."""
-        self.add_member("sparkoperator.k8s.io.v1beta2.SparkApplication.spec", "managedBy", "text")
-        self.add_member("sparkoperator.k8s.io.v1beta2.ScheduledSparkApplication.spec.template", "managedBy", "text")
-        template = "ray.io.v1.RayJobTemplateSpec"  # KubeRay 1.8
-        self.structs[template] = {"metadata": _METADATA, "spec": "ray.io.v1.RayJob.spec"}
-        self.add_member("ray.io.v1.RayCronJob.spec", "jobTemplate", template)
+    def add_earlier(self, earlier: dict[str, Any]) -> None:
+        """Add the contents of a table.json. Equal structs share one name there, so they are matched by their place."""
+        own_types = {name: dict(members) for name, members in self.structs.items()}
+        done: set[tuple[str, str]] = set()
+
+        def add(old_name: str, name: str) -> None:
+            if (old_name, name) in done:
+                return
+            done.add((old_name, name))
+            self.structs.setdefault(name, {})
+            for key, old_type in earlier["structs"][old_name].items():
+                old_structs = [inner for inner in _names_in(old_type) if inner in earlier["structs"]]
+                new_structs = [inner for inner in _names_in(own_types.get(name, {}).get(key, "")) if inner in own_types]
+                is_matched = len(old_structs) == len(new_structs) == 1
+                new_names = {inner: new_structs[0] if is_matched else inner for inner in old_structs}
+                self.add_member(name, key, _renamed(old_type, new_names))
+                for inner in old_structs:
+                    add(inner, new_names[inner])
+
+        for full_kind, versions in earlier["kinds"].items():
+            group, _, kind = full_kind.partition("/")
+            for version, struct in versions.items():
+                add(struct, self.kinds.setdefault((group, kind), {}).setdefault(version, struct))
+        for group, kinds in earlier["other_kinds"].items():
+            for kind in kinds:
+                self.kinds.setdefault((group, kind), {})
+
+    def own_paths(self, group: str, kind: str) -> set[str]:
+        """Return the paths of a kind's keys in any version, without its status and the types that it embeds."""
+
+        def below(struct: str, above: tuple[str, ...]) -> Iterator[str]:
+            for key, member_type in self.structs[struct].items():
+                yield key
+                for inner in _names_in(member_type):
+                    if inner.startswith(group) and inner in self.structs and inner not in above:
+                        yield from (f"{key}.{path}" for path in below(inner, (*above, inner)))
+
+        paths = {path for struct in self.kinds.get((group, kind), {}).values() for path in below(struct, ())}
+        return {path for path in paths if path.partition(".")[0] != "status"}
 
 
 def _short_name(full_name: str) -> str:
@@ -192,20 +225,47 @@ def read_folder(folder: Path) -> Table:
     """Return the table of all releases in a folder."""
     table = Table()
     for release in sorted(folder.glob("*/*/")):
-        packages: dict[str, str] = {}
-        for file in sorted(release.iterdir()):
-            text = file.read_text(encoding="utf-8")
-            if file.suffix == ".json":
-                table.add_open_api(json.loads(text))
-            elif file.suffix == ".yaml":
-                for definition in filter(None, yaml.load_all(text, yaml.CSafeLoader)):
-                    table.add_custom_resource(definition)
-            elif file.suffix == ".go":
-                package = re.findall(r"^package (\w+)", text, re.MULTILINE)[0]
-                packages[package] = packages.get(package, "") + text
-        for source in packages.values():
-            table.add_go(_GO_GROUPS[release.parent.name], source)
+        _add_release(table, release)
     return table
+
+
+def _add_release(table: Table, release: Path) -> None:
+    packages: dict[str, str] = {}
+    for file in sorted(release.iterdir()):
+        text = file.read_text(encoding="utf-8")
+        if file.suffix == ".json":
+            table.add_open_api(json.loads(text))
+        elif file.suffix == ".yaml":
+            for definition in filter(None, yaml.load_all(text, yaml.CSafeLoader)):
+                table.add_custom_resource(definition)
+        elif file.suffix == ".go":
+            package = re.findall(r"^package (\w+)", text, re.MULTILINE)[0]
+            packages[package] = packages.get(package, "") + text
+    for source in packages.values():
+        table.add_go(_GO_GROUPS[release.parent.name], source)
+
+
+def added_keys(folder: Path) -> dict[str, dict[str, str]]:
+    """Return by kind the branch that added each key, for the schedulers. A project's oldest release adds none."""
+    added: dict[str, dict[str, str]] = {}
+    for project in ("kueue", "volcano"):
+        seen: dict[tuple[str, str], set[str]] = {}
+        for release in sorted(folder.glob(f"{project}/*/"), key=lambda release: version_of(release.name)):
+            table = Table()
+            _add_release(table, release)
+            major, minor, _ = version_of(release.name)
+            for group, kind in filter(_is_read, table.kinds):
+                paths = table.own_paths(group, kind)
+                new = paths - seen.setdefault((group, kind), paths)
+                seen[group, kind] |= paths
+                for path in new:
+                    if path.rpartition(".")[0] not in new:  # the outermost key is enough
+                        added.setdefault(f"{group}/{kind}", {})[path] = f"{major}.{minor}"
+    return added
+
+
+def _is_read(kind: tuple[str, str]) -> bool:
+    return kind in (*known_kinds(), ("apps", "DaemonSet")) or kind[0] in _GO_GROUPS.values()
 
 
 def _names_in(member_type: str) -> list[str]:
@@ -246,18 +306,17 @@ def _without_copies(structs: dict[str, Members], kept: set[str]) -> dict[str, Me
         }
 
 
-def table_text(table: Table, sources: dict[str, list[str]]) -> str:
+def table_text(table: Table, sources: dict[str, list[str]], added: dict[str, dict[str, str]]) -> str:
     """Return the table as JSON with one line for each entry, so that a diff shows the keys that a release adds."""
-    read = {*known_kinds(), ("apps", "DaemonSet")}
-    read |= {(group, kind) for group, kind in table.kinds if group in _GO_GROUPS.values()}
-    kinds = {f"{group}/{kind}": table.kinds[group, kind] for group, kind in read & table.kinds.keys()}
-    other_kinds: dict[str, list[str]] = {group: [] for group, _ in read & table.kinds.keys()}
+    read = set(filter(_is_read, table.kinds))
+    kinds = {f"{group}/{kind}": table.kinds[group, kind] for group, kind in read}
+    other_kinds: dict[str, list[str]] = {group: [] for group, _ in read}
     for group, kind in sorted(table.kinds.keys() - read):
         if group in other_kinds:
             other_kinds[group].append(kind)
     roots = [struct for versions in kinds.values() for struct in versions.values()]
     structs = _without_copies(_reachable(table.structs, roots), kept={*roots, *_EMBEDDED, _METADATA})
-    sections = {"sources": sources, "kinds": kinds, "other_kinds": other_kinds, "structs": structs}
+    sections = {"sources": sources, "kinds": kinds, "other_kinds": other_kinds, "structs": structs, "added_keys": added}
     return "{\n" + ",\n".join(_section_text(name, entries) for name, entries in sections.items()) + "\n}\n"
 
 
@@ -271,9 +330,14 @@ def main() -> None:
     parser.add_argument("folder", type=Path)
     folder = parser.parse_args().folder
     table = read_folder(folder)
-    table.add_later_releases()
-    sources = {project.name: sorted(path.name for path in project.glob("*/")) for project in folder.glob("*/")}
-    FILE.write_text(table_text(table, sources), encoding="utf-8")
+    earlier = json.loads(FILE.read_bytes())
+    table.add_earlier(earlier)
+    sources, added = earlier["sources"], added_keys(folder)
+    for project in folder.glob("*/"):
+        sources[project.name] = sorted({*sources.get(project.name, ()), *(path.name for path in project.glob("*/"))})
+    for kind, keys in earlier["added_keys"].items():
+        added[kind] = added.get(kind, {}) | keys
+    FILE.write_text(table_text(table, sources, added), encoding="utf-8")
     print(f"Wrote {FILE}. Read its diff: a new key counts as harmless until fields.py says that it is not modelled.")
 
 
