@@ -49,7 +49,14 @@ _SHARED_GPU: Final = Consequence("the share of a GPU is not counted")
 GPU_SHARES: Final = ("gpu-fraction", "gpu-memory")
 """The annotations by which a pod of KAI gets a part of a GPU, which is not among its requests."""
 _NO_EVICTION: Final = _of_scheduler("no pod is evicted")
-_HISTORY: Final = Consequence("the collector container is not counted")
+_OF_RAY: Final = {
+    "historyServerOptions": Consequence("the collector container is not counted"),
+    "gcsFaultToleranceOptions.activePassiveHeadOptions": Consequence("only one head is counted"),
+    "idleSuspend": Consequence("the cluster keeps its pods", Effect.BLOCKS | Effect.FREES_ROOM),
+    "idleTerminationOptions": Consequence("an idle cluster keeps its pods", Effect.FREES_ROOM),
+    "workerGroupSpecs.scaleStrategy.scaleGate": Consequence("the group is assumed to get all its replicas"),
+}
+"""By their path in the spec of a RayCluster."""
 
 NOT_MODELLED: Final[dict[tuple[str, str], dict[str, Consequence]]] = {
     (CORE, "Pod"): {
@@ -63,6 +70,7 @@ NOT_MODELLED: Final[dict[tuple[str, str], dict[str, Consequence]]] = {
         "topologySpreadConstraints.nodeTaintsPolicy=Honor": Consequence("tainted nodes are counted too"),
     },
     ("batch", "Job"): {"scheduling.resourceClaims": _CLAIMS, **_MULTIKUEUE},
+    ("apps", "Deployment"): {"scheduling": Consequence("its pods form no PodGroup")},
     ("apps", "StatefulSet"): {"podManagementPolicy=OrderedReady": _ORDER},
     ("batch.volcano.sh", "Job"): {
         "tasks.dependsOn": _STAGED,
@@ -71,13 +79,18 @@ NOT_MODELLED: Final[dict[tuple[str, str], dict[str, Consequence]]] = {
     ("jobset.x-k8s.io", "JobSet"): {
         **_MULTIKUEUE,
         "replicatedJobs.template.spec.scheduling": Consequence("the child Jobs get no PodGroups of their own"),
+        "scheduling": Consequence("its pods form no PodGroup of Kubernetes"),
+        "activeDeadlineSeconds": Consequence(
+            "it does not end at its deadline", Effect.BLOCKS_LATER | Effect.FREES_ROOM
+        ),
         "volumeClaimPolicies": _VOLUMES,
         "replicatedJobs.dependsOn": _STAGED,
         "startupPolicy.startupPolicyOrder=InOrder": _STAGED,
     },
-    ("ray.io", "RayCluster"): {"historyServerOptions": _HISTORY, **_MULTIKUEUE},
-    ("ray.io", "RayJob"): {"rayClusterSpec.historyServerOptions": _HISTORY, **_MULTIKUEUE},
-    ("ray.io", "RayService"): {"rayClusterConfig.historyServerOptions": _HISTORY, **_MULTIKUEUE},
+    **{
+        ("ray.io", kind): {**{prefix + path: consequence for path, consequence in _OF_RAY.items()}, **_MULTIKUEUE}
+        for kind, prefix in (("RayCluster", ""), ("RayJob", "rayClusterSpec."), ("RayService", "rayClusterConfig."))
+    },
     ("sparkoperator.k8s.io", "SparkApplication"): {
         "sparkConfigMap": Consequence("its settings do not change the size of the pods"),
         **_MULTIKUEUE,
@@ -92,10 +105,19 @@ NOT_MODELLED: Final[dict[tuple[str, str], dict[str, Consequence]]] = {
     },
     ("trainer.kubeflow.org", "TrainJob"): {"initializer": _ORDER, **_MULTIKUEUE},
     ("workload.codeflare.dev", "AppWrapper"): _MULTIKUEUE,
-    ("scheduling.volcano.sh", "Queue"): {"affinity": Consequence("node groups are ignored")},
+    ("scheduling.volcano.sh", "PodGroup"): {"topologyAffinity": Consequence("it may share domains with any PodGroup")},
+    ("scheduling.volcano.sh", "Queue"): {
+        "affinity": Consequence("node groups are ignored"),
+        "allowedNamespaces": Consequence(
+            "the NamespaceQueues below it are unknown", Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE | Effect.LIFTS_HOLD
+        ),
+    },
     ("scheduling.k8s.io", "PodGroup"): {"resourceClaims": _CLAIMS},
     ("scheduling.x-k8s.io", "PodGroup"): {"minResources": _of_scheduler("only the requests of the pods are checked")},
     ("kueue.x-k8s.io", "Workload"): {
+        "priorityBoost": _of_scheduler("its priority is that of its class"),
+        "waitForPodsReady": _of_scheduler("the timeouts of Kueue's Configuration apply"),
+        "podSets.partialPreemption": _of_scheduler("a victim loses all its pods"),
         "preemptionGates": _of_scheduler("the gates are assumed to be open"),
         "podSets.topologyRequest.podsetSliceRequiredTopologyConstraints": Consequence("nested slices may span domains"),
     },

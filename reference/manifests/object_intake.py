@@ -19,6 +19,7 @@ from reference.cluster import Caveat, Effect
 from reference.manifests.admission_policies import POLICY_KINDS
 from reference.manifests.contents import Contents
 from reference.manifests.copies import store
+from reference.manifests.core import pod_security
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.templates import at, mapping_at, merged, text_at
 from reference.manifests.helm.installations import Installations
@@ -64,6 +65,9 @@ class ObjectIntake:
         number = self.next_number()
         if kind == SCHEDULER_CONFIGURATION:
             self._contents.config_files.of_schedulers.append(field)
+            return
+        if kind in pod_security.CONFIGURATION_KINDS and (defaults := pod_security.defaults_in(field)):
+            self._contents.index.pod_security_defaults += defaults
             return
         known_groups = self._groups.get(kind, [])
         group = _api_group(field, kind, group, known_groups)

@@ -54,6 +54,9 @@ class SkippedKinds:
                 field,
                 Caveat("skipped files", f"{field.document.file} has a {kind}, not objects", effects=Effect.ASSUMES),
             )
+        elif kind == "NamespaceQueue":  # Volcano 1.16. A job may name one, where we would miss its queue.
+            text = "Volcano's NamespaceQueues are not modelled"
+            self._notices.caveat(field, Caveat(kind, text, effects=EITHER_WAY))
         elif kind in _DEFINITIONS or not _creates_pods(field.mapping().get("spec")):
             self._kinds.setdefault(kind, field)
         elif is_stored(field):  # its pods are read regardless of their owner

@@ -13,6 +13,7 @@ from reference.manifests.assembly.gangs import Part
 from reference.manifests.core.admission import admission_caveats, manifest_caveats, namespace_caveats
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored
+from reference.manifests.core.pod_security import pod_security_caveats
 from reference.manifests.core.pods import Pod
 from reference.manifests.field_caveats import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import Notices, PlaceOf
@@ -75,7 +76,9 @@ def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
         yield from admission_caveats(pod.spec, index)
         yield from namespace_caveats(pod.namespace, {**pod.annotations.raw, **pod.labels.raw}, index)
         if _is_from_manifest(pod):
-            yield from manifest_caveats(pod.spec, pod.namespace, index)
+            yield from manifest_caveats(pod.spec, index)
+        if pod.is_template or _is_from_manifest(pod):  # a pod with a status exists, so it has passed
+            yield from pod_security_caveats(pod.spec, pod.annotations.raw, pod.namespace, index)
     if pod.is_template:
         yield from template_caveats(pod.source)
 

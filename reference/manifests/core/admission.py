@@ -10,7 +10,6 @@ from reference.manifests.core.amounts import amount_of, kubernetes_resources
 from reference.manifests.core.constraints import read_constraints, read_toleration
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored, texts
-from reference.manifests.core.pod_security import pod_security_caveats
 from reference.manifests.core.requests import effective_limits, effective_request
 from reference.manifests.core.templates import extended, merged, patched, section, text_at
 from reference.manifests.quantity import base_name
@@ -110,14 +109,13 @@ def _has_live_priority_classes(index: Index) -> bool:
     return any(is_stored(each.field) for each in index.of(*_PRIORITY_CLASS))
 
 
-def manifest_caveats(spec: Field, namespace: str, index: Index) -> Iterator[Caveat]:
+def manifest_caveats(spec: Field, index: Index) -> Iterator[Caveat]:
     """Yield the reasons for which the API server may refuse the pods of a manifest that is not applied yet."""
     name = _missing_priority_class(spec, index)
     # Only an API server that has the class fills in `priority`. Beside live classes, `rejection` knows the answer.
     if name and spec.get("priority") is None and not _has_live_priority_classes(index):
         text = f"PriorityClass {name} is not in the input: its pods are refused unless that class exists"
         yield Caveat("spec.priorityClassName", text)
-    yield from pod_security_caveats(spec, namespace, index)
 
 
 def admission_caveats(spec: Field, index: Index) -> Iterator[Caveat]:

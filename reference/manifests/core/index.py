@@ -8,7 +8,7 @@ from reference.cluster import Taint
 from reference.errors import InputError
 from reference.manifests.core.objects import Object
 from reference.manifests.notices import Notices
-from reference.parsing.document import Document
+from reference.parsing.document import Document, Field
 
 
 class Index:
@@ -26,6 +26,8 @@ class Index:
         """By system, the release that Helm values install."""
         self.has_admission_controller = True
         """False if Helm values install YuniKorn without it."""
+        self.pod_security_defaults: list[Field] = []
+        """The API server's configurations of Pod Security Admission."""
         self.snapshots: set[Document] = set()
         """The documents that `gangproof snapshot` wrote."""
         self.has_untimed_snapshot = False

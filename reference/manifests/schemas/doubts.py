@@ -48,8 +48,7 @@ _LIMITS_AND_RULES: Final = frozenset(
 )  # fmt: skip
 """The kinds whose newer fields are looked for here even in a dump.
 
-Those of waiting work and of queues are found by their readers. Storage and devices get new fields with every release,
-each of which would put all gangs in doubt, so they are checked in full only in a copy that may have been edited.
+Those of waiting work and of queues are found by their readers, and those of pods, storage and devices by ``slips``.
 """
 
 

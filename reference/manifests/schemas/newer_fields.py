@@ -7,9 +7,9 @@ know what the key is meant to do. So it is a doubt, unless it lies in a part tha
     spec.template.spec.containers.resource                  a doubt
     spec.template.spec.containers.securityContext.sandbox   harmless
 
-That holds for all of an object that waits or sets rules. A running pod or a finished job on a newer server must not put
-every gang in doubt, so ``slips`` looks only for the keys that no server is likely to have written. Among them
-are the near misses of a valid key, such as ``hostport``, in pods, storage and devices. Few new fields are that close.
+That holds for all of an object that waits, sets rules, or holds or offers room, whether or not the key resembles a valid
+one. A dump has very many running pods, so ``slips`` checks those, storage and devices by a quicker walk. Of other
+objects, such as a finished job, it checks only the metadata.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.errors import shorten
-from reference.manifests.schemas.mistakes import EITHER_WAY, Mistake, object_mistakes, suggestion
+from reference.manifests.schemas.mistakes import EITHER_WAY, Mistake, object_mistakes
 from reference.manifests.schemas.table import table, versions_of
 from reference.parsing.document import Field
 from reference.parsing.position import Path
@@ -50,8 +50,6 @@ _EMPTY: Final[tuple[object, ...]] = (None, "", [], {})
 _CORE_KINDS_WITH_ROOM: Final = frozenset({"PersistentVolume", "PersistentVolumeClaim", "Pod"})
 _GROUPS_WITH_ROOM: Final = frozenset({"resource.k8s.io", "storage.k8s.io"})
 """These kinds and groups hold or offer what a gang needs, and nothing else checks all their keys in a dump."""
-_LONGEST_SLIP: Final = 2
-"""By how many letters a misspelt key is longer or shorter than the right one. A further word has more."""
 
 
 def newer_fields(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
@@ -75,7 +73,7 @@ def newer_keys(obj: Field, group: str, kind: str) -> list[Mistake]:
 
 
 def slips(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
-    """Yield a doubt for each key of a live object that is misspelt, or unknown in its metadata or resources.
+    """Yield a doubt for each unknown key in the metadata of a live object, or anywhere in one that holds or offers room.
 
     This runs on every object of a dump, so the full check descends only where a quick look finds something.
     """
@@ -86,42 +84,44 @@ def slips(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
     if metadata or containers:
         found += _unknown_keys(obj, group, kind, {"metadata": metadata, "spec": containers})
     if group in _GROUPS_WITH_ROOM or (not group and kind in _CORE_KINDS_WITH_ROOM):
-        found += _misspelt_keys(obj, group, kind)
+        found += _unknown_keys_quickly(obj, group, kind)
     yield from dict.fromkeys(map(newer_field_doubt, found))
 
 
-def _misspelt_keys(obj: Field, group: str, kind: str) -> list[Mistake]:
-    """Return the keys that nearly are a valid one. Only a ResourceClaim's status is read: it has the devices in use."""
+def _unknown_keys_quickly(obj: Field, group: str, kind: str) -> list[Mistake]:
+    """Return the unknown keys. Only a ResourceClaim's status is read: it has the devices in use."""
     whole, versions = obj.mapping(), versions_of(group, kind)
     # The items of a typed list, such as a PodList, state no version.
     struct = versions.get(str(whole.get("apiVersion") or "v1").rpartition("/")[2])
     if struct is None:
         return []
-    found = _near_misses(whole, struct)
+    found = _unknown_in(whole, struct)
     if kind == "ResourceClaim" and (status := table().structs[struct].get("status")):
-        found += [(("status", *path), value) for path, value in _near_misses(whole.get("status"), status)]
+        found += [(("status", *path), value) for path, value in _unknown_in(whole.get("status"), status)]
     mistakes = []
     for path, value in found:
         subject = ".".join(shorten(step) for step in path if isinstance(step, str))
         field = Field(obj.document, obj.path + path, value)
-        mistakes.append(Mistake(field=field, subject=subject, text=f"{subject} is misspelt", is_unknown_key=True))
+        mistakes.append(
+            Mistake(field=field, subject=subject, text=f"{subject} is no field of {kind}", is_unknown_key=True)
+        )
     return mistakes
 
 
-def _near_misses(value: object, struct: str) -> list[tuple[Path, object]]:
-    """Return the path and value of each misspelt key in a struct or a list of them. It skips scalars, to be quick."""
+def _unknown_in(value: object, struct: str) -> list[tuple[Path, object]]:
+    """Return the path and value of each unknown key in a struct or a list of them. It skips scalars, to be quick."""
     found: list[tuple[Path, object]] = []
     if type(value) is list:
         for position, element in enumerate(value):
-            for path, member in _near_misses(element, struct):
+            for path, member in _unknown_in(element, struct):
                 found.append(((position, *path), member))
     elif type(value) is dict:
         valid, inner_structs = _keys_of(struct), _inner_structs(struct)
         for key in value:
             if key in inner_structs:
-                for path, member in _near_misses(value[key], inner_structs[key]):
+                for path, member in _unknown_in(value[key], inner_structs[key]):
                     found.append(((key, *path), member))
-            elif key not in valid and value[key] not in _EMPTY and _is_near_miss(str(key), struct):
+            elif key not in valid and value[key] not in _EMPTY:
                 found.append(((key,), value[key]))
     return found
 
@@ -133,12 +133,6 @@ def _inner_structs(struct: str) -> dict[str, str]:
     types = {key: stated.removeprefix("[]").partition("|")[0] for key, stated in structs[struct].items()}
     skipped = _HARMLESS_PARTS | {"metadata"}
     return {key: name for key, name in types.items() if name in structs and key not in skipped}
-
-
-@functools.lru_cache(maxsize=1024)  # on a newer server, every pod has the same unknown keys
-def _is_near_miss(key: str, struct: str) -> bool:
-    meant = [valid for valid in _keys_of(struct) - _HARMLESS_PARTS if abs(len(valid) - len(key)) <= _LONGEST_SLIP]
-    return bool(suggestion(key, meant))
 
 
 def _with_unknown_keys(metadata: object) -> dict[str, object]:

@@ -45,7 +45,7 @@ class RunningReleases:
             if Since(first_release).is_ahead_of(release):
                 for field in _fields_at(obj, path.split(".")):
                     text = f"{path} is no field of {kind} in {title}, but only from {first_release}"
-                    yield Mistake(field=field, subject=path, text=text)
+                    yield Mistake(field=field, subject=path, text=text, is_unknown_key=True)
 
 
 def _fields_at(field: Field, path: list[str]) -> Iterator[Field]:

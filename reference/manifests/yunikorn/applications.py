@@ -17,14 +17,17 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import (
+    NOBODY,
     Application,
     Operator,
+    User,
 )
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import replicas
 from reference.manifests.assembly.queue_system import without_created
 from reference.manifests.core.constraints import NODE_NAME
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.release_table import YUNIKORN_IGNORES_USER_LABEL
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_races
 from reference.manifests.yunikorn.application_queues import ApplicationQueues
 from reference.manifests.yunikorn.gangs import GangReader
@@ -37,7 +40,7 @@ from reference.manifests.yunikorn.origins import Origins
 from reference.manifests.yunikorn.placement import PlacementManager
 from reference.manifests.yunikorn.runs import age_order, current_run
 from reference.manifests.yunikorn.timeouts import leftover_placeholders
-from reference.manifests.yunikorn.users import user_of
+from reference.manifests.yunikorn.users import USER_INFO, USER_LABEL, user_of
 
 _UNIQUE_ID_SUFFIX: Final = "-uniqueautogen"
 """A pod whose ID ends like this gets an application of its own."""
@@ -97,7 +100,7 @@ class ApplicationReader:
         origin = self._origins.find(name, pods)
         if origin is None and not any(pod.is_active for pod in pods):
             return
-        user = user_of(pods[0], self._builder.notices, self._builder.release)
+        user = self._user_of(pods[0])
         header = Application(name, self._queues.queue_of(name, pods, user), (), user=user)
         pods = self._without_leftovers(header, pods)
         active = [pod for pod in pods if pod.is_active]
@@ -108,6 +111,13 @@ class ApplicationReader:
             self.gangs.add(header, origin, without_created(pods) if application_id(origin) else pods)
             for pod in active:
                 self._amend_if_running(pod)
+
+    def _user_of(self, pod: Pod) -> User:
+        label = pod.labels.get(USER_LABEL)
+        if label and USER_INFO not in pod.annotations and self._builder.release in YUNIKORN_IGNORES_USER_LABEL:
+            self._builder.notices.add(label, f"this release of YuniKorn ignores the label {USER_LABEL}", USER_LABEL)
+            return NOBODY
+        return user_of(pod, self._builder.notices)
 
     def _without_leftovers(self, header: Application, pods: list[Pod]) -> list[Pod]:
         """Charge the placeholders that no pod replaces and no timer removes as plain load. Return the other pods."""

@@ -284,6 +284,10 @@ MISSPELT = {
     "allowedTopology": obj("storage.k8s.io/v1", "StorageClass", "s", provisioner="a", allowedTopology=["a"]),
     "taint": obj(DRA, "ResourceSlice", "s", spec={"driver": "a", "devices": [{"name": "d", "taint": ["a"]}]}),
     "alocation": obj(DRA, "ResourceClaim", "c", {"namespace": "other"}, spec={}, status={"alocation": {"devices": 1}}),
+    # These resemble no valid key.
+    "machine": running(machine="n1"),
+    "sidecars": running(nodeName="n1", sidecars=template()["spec"]["containers"]),
+    "zones": obj("v1", "PersistentVolume", "v", spec={"zones": ["a"]}),
 }
 
 
@@ -301,9 +305,7 @@ def test_a_slip_that_hides_what_a_node_offers_is_a_doubt(tmp_path: Path) -> None
     "newer",
     [
         obj("v1", "Node", "n2", status=NODE["status"] | {"futureReport": ["a"]}),
-        obj("v1", "Pod", "running", **template({"futureSetting": True}, nodeName="n1", futureRule=True)),
-        obj("storage.k8s.io/v1", "CSIDriver", "disk", spec={"futureSetting": True}),
-        running(nodeName="n1", priorityClassNameHint="a", securityContext={"runAsUsers": [1]}),
+        running(nodeName="n1", securityContext={"runAsUsers": [1]}),
         job(template({"securityContext": {"futureSetting": True}}, volumes=[{"name": "v", "emptyDir": {"mode": 1}}])),
     ],
 )

@@ -38,8 +38,12 @@ from gangproof.review.snapshots.rules import (
     only,
 )
 from reference.manifests.core.images import scheduler_image
+from reference.manifests.core.pod_security import MET_LEVEL, met_level
 from reference.manifests.core.storage import OLD_CLASS, SELECTED_NODE
+from reference.manifests.core.templates import text_at
 from reference.parsing.commands import stand_in
+from reference.parsing.document import ManifestError
+from reference.parsing.roots import value_field
 
 
 def _with_image_and_command(container: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:
@@ -104,7 +108,22 @@ POD_SPEC: Final = replace(
     # Nearly every pod has these, and no scheduler reads them, so not even their keys are kept.
     omitted=frozenset({"dnsPolicy", "enableServiceLinks", "securityContext", "serviceAccount", "serviceAccountName"}),
 )
-TEMPLATE: Final = only(metadata=METADATA, spec=POD_SPEC)
+
+
+def _with_security_level(template: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:
+    """Add the Pod Security level that the template meets, in place of the many fields that decide it."""
+    try:
+        original = value_field(template)
+        level = text_at(original, "metadata", "annotations", MET_LEVEL) or met_level(original)
+    except ManifestError:
+        return kept  # the reader of the snapshot reports it
+    if level not in ("privileged", "restricted"):
+        return kept
+    metadata = kept.get("metadata") or {}
+    return kept | {"metadata": metadata | {"annotations": (metadata.get("annotations") or {}) | {MET_LEVEL: level}}}
+
+
+TEMPLATE: Final = replace(only(metadata=METADATA, spec=POD_SPEC), finish=_with_security_level)
 
 _CONTAINER_STATUS: Final = only(
     "ready restartCount",

@@ -100,7 +100,7 @@ def keys_in_source() -> Iterator[tuple[str, str]]:
     # A snapshot has the ConfigMaps that Helm releases have rendered, and not the releases.
     other_inputs = ("native", "dump", "openb", "collect", "sources", "exports", "load", "skipped_kinds", "helm")
     other_inputs += ("document_forms", "object_intake")
-    other_inputs += ("pod_security",)  # it judges only manifests that are not applied yet
+    other_inputs += ("pod_security",)  # a snapshot has the level that a template meets, and not these fields
     for file in (ROOT / "reference/manifests").rglob("*.py"):
         if not any(part.startswith(other_inputs) for part in file.relative_to(ROOT).parts):
             for node in ast.walk(ast.parse(file.read_text())):
