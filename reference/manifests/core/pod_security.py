@@ -1,8 +1,9 @@
 """Finds the fields of a new pod for which Pod Security Admission may refuse it.
 
-A namespace chooses a level with a label, and the API server's own configuration may set a default. The API server accepts a Job whose template breaks that level, even in a dry
-run, but then refuses its pods. A finding is only a doubt, because the server may exempt a user or a RuntimeClass. So a
-rare field, such as a sysctl, counts whatever its value. Source: "Pod Security Standards" in the Kubernetes manual.
+A namespace chooses a level with a label, and the API server's own configuration may set a default. The server accepts a
+Job whose template breaks that level, even in a dry run, but then refuses its pods. A finding is only a doubt, because
+the server may exempt a user or a RuntimeClass. So a rare field, such as a sysctl, counts whatever its value.
+Source: "Pod Security Standards" in the Kubernetes manual.
 
 A snapshot lacks the fields that decide this. It has the strictest level that a pod template meets instead.
 """

@@ -7,9 +7,9 @@ know what the key is meant to do. So it is a doubt, unless it lies in a part tha
     spec.template.spec.containers.resource                  a doubt
     spec.template.spec.containers.securityContext.sandbox   harmless
 
-That holds for all of an object that waits, sets rules, or holds or offers room, whether or not the key resembles a valid
-one. A dump has very many running pods, so ``slips`` checks those, storage and devices by a quicker walk. Of other
-objects, such as a finished job, it checks only the metadata.
+That holds for all of an object that waits, sets rules, or holds or offers room, even if the key resembles no valid one.
+A dump has very many running pods, so ``slips`` checks those, storage and devices by a quicker walk. Of other objects,
+such as a finished job, it checks only the metadata.
 """
 
 from __future__ import annotations
@@ -69,11 +69,13 @@ def newer_keys(obj: Field, group: str, kind: str) -> list[Mistake]:
     if type(status) is dict and "allocatable" not in status:
         in_status = object_mistakes(replace(obj, value={"status": status}), group, kind)
         found += [mistake for mistake in in_status if mistake.is_unknown_key and mistake.subject.count(".") == 1]
+    if kind == "ResourceClaim":  # its status has the devices in use
+        found += [key for key in _unknown_keys_quickly(obj, group, kind) if key.subject.startswith("status.")]
     return found
 
 
 def slips(obj: Field, group: str, kind: str) -> Iterator[Caveat]:
-    """Yield a doubt for each unknown key in the metadata of a live object, or anywhere in one that holds or offers room.
+    """Yield a doubt for each unknown key in the metadata of a live object, or anywhere in one that concerns room.
 
     This runs on every object of a dump, so the full check descends only where a quick look finds something.
     """

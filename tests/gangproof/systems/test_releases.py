@@ -235,7 +235,7 @@ def test_a_refusal_is_unknown_if_the_release_lacks_the_rule(load):
 
 
 def test_a_release_that_was_not_compared_leaves_evictions_in_doubt(load):
-    assert subjects(load("vc-scheduler:v1.99.0", volcano_job("fits", 1))) == {("release", "")}
+    assert subjects(load("vc-scheduler:v1.99.0", volcano_job("fits", 1))) == {("release uncompared", "")}
     assert ("release blocks", "default/tune") in subjects(load("vc-scheduler:v1.99.0", *borrowed()))
 
 

@@ -10,6 +10,7 @@ import pytest
 import gangproof
 from bench.peers.kubernetes.control_plane import ControlPlane, find_program
 from gangproof.review.snapshots.anonymize import anonymize
+from gangproof.review.snapshots.redact import redact
 from tests.helpers.gangproof.review_objects import obj, written
 
 NODE = obj("v1", "Node", "node", status={"allocatable": {"cpu": "8", "pods": "9"}})
@@ -25,6 +26,11 @@ def hardened(of_pod=None, of_container=None, ports=(), **fields):
     return {"securityContext": HARDENED_POD | (of_pod or {}), "containers": [container], **fields}
 
 
+def handled(**handlers):
+    spec = hardened()
+    return spec | {"containers": [spec["containers"][0] | handlers]}
+
+
 def adding(capability):
     return {"capabilities": {"drop": ["ALL"], "add": [capability]}}
 
@@ -33,6 +39,7 @@ def adding(capability):
 SPECS = {
     "restricted": [
         hardened(),
+        handled(livenessProbe={"tcpSocket": {"port": 80}}),
         hardened(hostNetwork=False, volumes=[{"name": "scratch", "emptyDir": {}, "hostPath": None}]),
         hardened(of_container=adding("NET_BIND_SERVICE"), ports=[{"containerPort": 80}]),
         hardened(of_pod={"runAsNonRoot": None, "seccompProfile": None}, of_container=HARDENED_POD),
@@ -59,6 +66,8 @@ SPECS = {
         hardened(of_pod={"sysctls": [{"name": "kernel.msgmax", "value": "1"}]}),
         hardened(ports=[{"containerPort": 80, "hostPort": 80}]),
         hardened(volumes=[{"name": "data", "hostPath": {"path": "/data"}}]),
+        handled(livenessProbe={"tcpSocket": {"host": "db", "port": 80}}),
+        handled(lifecycle={"preStop": {"httpGet": {"host": "db", "port": 80}}}),
     ],
 }
 CASES = [
@@ -105,9 +114,57 @@ def test_an_anonymized_namespace_keeps_its_level(tmp_path, level):
     assert doubts(tmp_path, hidden, job(hardened(hostNetwork=True), namespace=hidden["metadata"]["name"]))
 
 
-def test_a_live_job_is_not_judged_since_a_snapshot_lacks_its_security_context(tmp_path):
-    live = job(SPECS["baseline"][0], namespace="restricted", uid="1")
-    assert not doubts(tmp_path, namespace("restricted"), live)
+@pytest.mark.parametrize("level", LEVELS[1:])
+@pytest.mark.parametrize("strictest", LEVELS)
+@pytest.mark.parametrize("source", ["dump", "snapshot", "anonymized"])
+def test_the_pods_that_a_live_job_has_yet_to_create_are_judged(tmp_path, level, strictest, source):
+    # Of each kind, a spec that a snapshot shows nothing of.
+    spec = SPECS[strictest][3 if strictest == "privileged" else 0]
+    objects = [NODE, namespace(level), job(spec, namespace=level, uid="1")]
+    if source == "dump":
+        found = doubts(tmp_path, *objects[1:])
+    else:
+        found = gangproof.schedule(snapshot_of(tmp_path, objects, hidden=source == "anonymized"), "kubernetes").doubts
+    assert bool(found) == (LEVELS.index(level) > LEVELS.index(strictest))
+
+
+def snapshot_of(folder, objects, *, hidden):
+    kept = [redact(each) for each in objects]
+    items = anonymize({"objects": kept})["objects"] if hidden else kept
+    metadata = {"gangproof.dev/taken-at": "2026-01-01T00:00:00Z"}
+    (file := folder / "snapshot.json").write_text(json.dumps({"kind": "List", "metadata": metadata, "items": items}))
+    return file
+
+
+@pytest.mark.parametrize(
+    ("profile", "is_in_doubt"), [("unconfined", True), ("runtime/default", False), ("localhost/a", False)]
+)
+def test_the_annotation_of_app_armor_counts(tmp_path, profile, is_in_doubt):
+    manifest = job(hardened(), namespace="baseline")
+    annotations = {"container.apparmor.security.beta.kubernetes.io/main": profile}
+    manifest["spec"]["template"]["metadata"] = {"annotations": annotations}
+    assert bool(doubts(tmp_path, namespace("baseline"), manifest)) == is_in_doubt
+
+
+@pytest.mark.parametrize(
+    ("objects", "exempt", "is_in_doubt"),
+    [([], [], True), ([], ["privileged"], False), ([namespace("privileged")], [], False)],
+)
+def test_the_default_of_the_api_server_applies_without_a_label(tmp_path, objects, exempt, is_in_doubt):
+    settings = {
+        "kind": "PodSecurityConfiguration",
+        "defaults": {"enforce": "baseline"},
+        "exemptions": {"namespaces": exempt},
+    }
+    plugins = [{"name": "PodSecurity", "configuration": settings}]
+    server = tmp_path / "admission.json"
+    server.write_text(
+        json.dumps({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": plugins})
+    )
+    cluster = written(
+        tmp_path / "cluster.json", [NODE, *objects, job(hardened(hostNetwork=True), namespace="privileged")]
+    )
+    assert bool(gangproof.schedule([cluster, server], "kubernetes").doubts) == is_in_doubt
 
 
 @pytest.mark.parametrize(("defined", "is_in_doubt"), [((), True), (("low",), True), (("low", "high"), False)])

@@ -7,7 +7,7 @@ from typing import Final
 from gangproof.review.snapshots.kept.jobs import LIFE_CYCLE
 from gangproof.review.snapshots.kept.placement import LABELS
 from gangproof.review.snapshots.kept.pods import RESOURCES, TEMPLATE
-from gangproof.review.snapshots.rules import AMOUNTS, NAME, TAG, fields, only
+from gangproof.review.snapshots.rules import AMOUNTS, NAME, PRESENCE, TAG, fields, only
 
 _UPGRADE_STRATEGY: Final = fields("type", clusterUpgradeOptions=only("maxSurgePercent"))
 _GROUP: Final = fields(
@@ -25,6 +25,7 @@ RAY_CLUSTER: Final = LIFE_CYCLE.plus(
     rayVersion=TAG,
     upgradeStrategy=_UPGRADE_STRATEGY,
     autoscalerOptions=only("idleTimeoutSeconds upscalingMode version", resources=RESOURCES),
+    gcsFaultToleranceOptions=only(activePassiveHeadOptions=PRESENCE),
     headGroupSpec=_GROUP,
     workerGroupSpecs=_GROUP,
 )

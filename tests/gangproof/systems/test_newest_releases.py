@@ -1,0 +1,241 @@
+"""Answers follow the release that runs up to the last compared patch, and are in doubt beyond it."""
+
+import json
+
+import pytest
+
+import gangproof
+from bench.peers.kueue.clusters import HOST, kueue_object
+from gangproof.analysis.verification import Question, Verdict, verify
+from reference.manifests.core.release_table import is_beyond_compared
+from reference.manifests.core.releases import version_of
+from tests.helpers.gangproof.review_objects import obj, written
+from tests.helpers.gangproof.shortcuts import find_fixes
+
+QUEUE_LABEL = {"kueue.x-k8s.io/queue-name": "q"}
+
+
+def node(name, cpu=4, taints=(), **labels):
+    status = {"allocatable": {"cpu": str(cpu), "pods": "99"}}
+    return obj("v1", "Node", name, {"labels": {HOST: name, **labels}}, spec={"taints": list(taints)}, status=status)
+
+
+def pod_spec(cpu, **more):
+    return {"restartPolicy": "Never", "containers": [{"name": "a", "resources": {"requests": {"cpu": cpu}}}], **more}
+
+
+def running(image):
+    template = {"spec": {"containers": [{"name": "a", "image": image}]}}
+    return obj("apps/v1", "Deployment", "scheduler", spec={"replicas": 0, "template": template})
+
+
+def chart(version, **values):
+    spec = {"chart": {"spec": {"chart": "kueue", "version": version}}, "values": values}
+    return obj("helm.toolkit.fluxcd.io/v2", "HelmRelease", "kueue", spec=spec)
+
+
+def queues(quota=8, api="v1beta2", flavor=None, **spec):
+    flavors = [{"name": "f", "resources": [{"name": "cpu", "nominalQuota": quota}]}]
+    spec |= {"namespaceSelector": {}, "resourceGroups": [{"coveredResources": ["cpu"], "flavors": flavors}]}
+    specs = [
+        ("ResourceFlavor", "f", flavor or {}),
+        ("ClusterQueue", "q", spec),
+        ("LocalQueue", "q", {"clusterQueue": "q"}),
+    ]
+    return [obj(f"kueue.x-k8s.io/{api}", kind, name, spec=spec) for kind, name, spec in specs]
+
+
+def job(name="j", pods=1, cpu=4, labels=QUEUE_LABEL, annotations=None, **spec):
+    template = {"metadata": {"annotations": annotations or {}}, "spec": pod_spec(cpu, **spec)}
+    own = {"parallelism": pods, "completions": pods, "completionMode": "Indexed", "template": template}
+    return obj("batch/v1", "Job", name, {"labels": labels}, spec=own)
+
+
+@pytest.fixture
+def file(tmp_path):
+    return lambda *objects: written(tmp_path / "cluster.json", list(objects))
+
+
+def outlook(path):
+    """Of the one waiting gang."""
+    report = gangproof.explain_pending(path)
+    return report.pending[0].outlook.value if report.pending else ("starts", "unknown")[report.exit_status == 3]
+
+
+@pytest.mark.parametrize(
+    ("system", "release", "is_beyond"),
+    [
+        ("kueue", "0.19.16", False),
+        ("kueue", "0.19.17", True),
+        ("kueue", "0.20.0", False),
+        ("kueue", "0.22.0", True),
+        ("kueue", "0.12.99", False),
+        ("ray", "2.61.5", False),
+        ("kai", "9.0.0", False),
+        ("volcano", "latest", False),
+    ],
+)
+def test_a_later_patch_of_a_compared_branch_is_beyond_it(system, release, is_beyond):
+    assert is_beyond_compared(system, version_of(release)) is is_beyond
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("release", "expected"), [("0.21.2", "never"), ("0.21.3", "unknown"), ("0.19.17", "unknown")])
+def test_a_refusal_by_the_rules_is_in_doubt_beyond_the_compared_releases(file, release, expected):
+    assert outlook(file(node("n"), *queues(quota=2), job(), chart(release))) == expected
+
+
+@pytest.mark.extended
+def test_what_no_release_can_change_stays_decided(file):
+    assert outlook(file(node("n"), *queues(quota=99), job(cpu=5), chart("0.22.0"))) == "never"
+    assert outlook(file(node("n"), *queues(), job(), chart("0.22.0"))) == "starts"
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("release", "verdict"), [("0.21.2", Verdict.VIOLATED), ("0.22.0", Verdict.UNKNOWN)])
+def test_a_deadlock_is_in_doubt_beyond_the_compared_releases(file, release, verdict):
+    gangs = [job("a", pods=2), job("b", pods=2)]
+    cluster = gangproof.load(file(node("m"), node("n"), *queues(quota=16), *gangs, chart(release))).cluster
+    assert verify(cluster, questions=[Question.DEADLOCK]).results[0].verdict is verdict
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("release", "is_verified"), [("0.21.2", True), ("0.22.0", False)])
+def test_a_fix_is_only_a_suggestion_beyond_the_compared_releases(file, release, is_verified):
+    path = file(node("n"), *queues(quota=99), job(pods=2), chart(release))
+    problems = find_fixes(path).problems
+    assert any(problem.fixes for problem in problems) is is_verified
+    assert any(problem.suggestions for problem in problems) is not is_verified
+
+
+@pytest.mark.parametrize(("release", "findings"), [("0.21.2", 1), ("0.21.3", 0)])
+def test_an_unknown_key_is_no_finding_beyond_the_compared_releases(file, release, findings):
+    path = file(node("n"), *queues(newSetting=True), job(), chart(release))
+    assert len(gangproof.lint(path).findings) == findings
+    assert gangproof.schedule(path).doubts
+
+
+@pytest.mark.parametrize(
+    ("release", "api", "is_served"),
+    [("0.19.16", "v1beta1", True), ("0.20.0", "v1beta1", False), ("0.14.3", "v1beta2", False)],
+)
+def test_a_manifest_needs_a_version_that_the_release_serves(file, release, api, is_served):
+    path = file(node("n"), *queues(api=api), job(), chart(release))
+    assert bool(gangproof.lint(path).findings) is not is_served
+    assert bool(gangproof.schedule(path).doubts) is not is_served
+
+
+@pytest.mark.parametrize(("release", "findings"), [("0.17.8", 1), ("0.18.0", 0)])
+def test_a_manifest_needs_keys_that_the_release_has(file, release, findings):
+    policy = {"migration": {"mode": "TryPreferredFlavors"}}
+    path = file(node("n"), *queues(concurrentAdmissionPolicy=policy), job(), chart(release))
+    assert len(gangproof.lint(path).findings) == findings
+
+
+def training():
+    master = {"replicas": 1, "template": {"spec": pod_spec(1)}}
+    spec = {"runPolicy": {"suspend": True}, "pytorchReplicaSpecs": {"Master": master}}
+    return obj("kubeflow.org/v1", "PyTorchJob", "t", {"labels": QUEUE_LABEL}, spec=spec)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("installation", "expected"),
+    [
+        (chart("0.18.11"), "starts"),
+        (chart("0.19.0"), "external"),
+        (running("kueue:v0.18.11"), "starts"),
+        (running("kueue:v0.19.0"), "unknown"),  # its configuration may be any
+        (chart("0.21.0", managerConfig={"structuredOverrides": {"namespace": "a"}}), "external"),
+    ],
+)
+def test_the_default_integrations_follow_the_release(file, installation, expected):
+    assert outlook(file(node("n"), *queues(), training(), installation)) == expected
+
+
+MANAGES_ALL = {"manageJobsWithoutQueueName": True}
+AS_TEXT = json.dumps({"apiVersion": "config.kueue.x-k8s.io/v1beta2", "kind": "Configuration"})
+
+
+@pytest.mark.parametrize(
+    ("release", "values", "is_held"),
+    [
+        ("0.21.2", {"structuredOverrides": MANAGES_ALL}, True),
+        ("0.21.x", {"structuredOverrides": MANAGES_ALL}, True),
+        ("0.20.11", {"structuredOverrides": MANAGES_ALL}, False),
+        ("0.21.2", {"structuredOverrides": MANAGES_ALL, "mode": "yaml"}, False),
+        ("0.21.2", {"structuredOverrides": MANAGES_ALL, "controllerManagerConfigYaml": AS_TEXT}, False),
+        (
+            "0.21.2",
+            {"structuredOverrides": MANAGES_ALL, "controllerManagerConfigYaml": AS_TEXT, "mode": "structured"},
+            True,
+        ),
+        ("0.21.2", {"structuredOverrides": MANAGES_ALL | {"integrations": {"frameworks": ["ray.io/rayjob"]}}}, False),
+    ],
+)
+def test_structured_overrides_count_where_the_chart_reads_them(file, release, values, is_held):
+    path = file(node("n"), *queues(), job(labels={}), chart(release, managerConfig=values))
+    assert bool(gangproof.load(path).cluster.on_hold()) is is_held
+
+
+@pytest.mark.parametrize(("value", "is_held"), [("true", True), ("false", False)])
+def test_a_parameter_of_argo_cd_overrides_one_setting(file, value, is_held):
+    parameter = {"name": "managerConfig.structuredOverrides.manageJobsWithoutQueueName", "value": value}
+    helm = {"valuesObject": {"managerConfig": {"structuredOverrides": {"manageJobsWithoutQueueName": not is_held}}}}
+    source = {"chart": "kueue", "targetRevision": "0.21.2", "helm": helm | {"parameters": [parameter]}}
+    application = obj("argoproj.io/v1alpha1", "Application", "kueue", spec={"source": source})
+    assert bool(gangproof.load(file(node("n"), *queues(), job(labels={}), application)).cluster.on_hold()) is is_held
+
+
+@pytest.mark.parametrize(
+    ("images", "starts", "is_in_doubt"),
+    [
+        (["kube-scheduler:v1.26.0"], False, False),
+        (["kube-scheduler:v1.37.2"], True, False),
+        (["kube-scheduler:v1.38.0"], False, False),
+        ([], True, True),
+    ],
+)
+def test_an_empty_spread_selector_counts_pods_by_the_release(file, images, starts, is_in_doubt):
+    spread = [{"maxSkew": 1, "topologyKey": HOST, "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {}}]
+    pods = [obj("v1", "Pod", name, spec=pod_spec(2, topologySpreadConstraints=spread)) for name in "ab"]
+    result = gangproof.schedule(file(node("n"), node("small", cpu=1), *pods, *map(running, images)), "kubernetes")
+    assert (not result.placement.pending, bool(result.doubts)) == (starts, is_in_doubt)
+
+
+def racks():
+    flavor = {"nodeLabels": {"pool": "a"}, "topologyName": "racks"}
+    return [kueue_object("Topology", "racks", {"levels": [{"nodeLabel": "rack"}]}), *queues(quota=99, flavor=flavor)]
+
+
+@pytest.mark.parametrize(("release", "starts"), [("0.19.16", False), ("0.20.0", True)])
+@pytest.mark.parametrize(
+    "first_rack",
+    [
+        [node("a1", rack="a", pool="a"), node("a2", taints=[{"key": "k", "effect": "NoSchedule"}], rack="a", pool="a")],
+        [node("a1", cpu=6, rack="a", pool="a"), node("a2", cpu=2, rack="a", pool="a")],
+    ],
+    ids=["tainted", "fragmented"],
+)
+def test_kueue_checks_the_nodes_of_a_rack(file, release, starts, first_rack):
+    gang = job(pods=2, annotations={"kueue.x-k8s.io/podset-required-topology": "rack"})
+    second_rack = [node(name, rack="b", pool="a") for name in ("b1", "b2")]
+    placement = gangproof.schedule(file(*first_rack, *second_rack, *racks(), gang, chart(release))).placement
+    assert ({each.node for each in placement.assignments} == {"b1", "b2"}) is starts
+
+
+@pytest.mark.parametrize(("release", "chosen"), [("0.20.5", "a1"), ("0.20.6", "b1")])
+def test_kueue_breaks_a_tie_by_the_fullest_rack(file, release, chosen):
+    topology = kueue_object("Topology", "racks", {"levels": [{"nodeLabel": "rack"}, {"nodeLabel": HOST}]})
+    nodes = [node(name, rack=name[0], pool="a") for name in ("a1", "a2", "b1")]
+    gang = job(annotations={"kueue.x-k8s.io/podset-required-topology": HOST})
+    placement = gangproof.schedule(file(*nodes, topology, *racks()[1:], gang, chart(release))).placement
+    assert [each.node for each in placement.assignments] == [chosen]
+
+
+@pytest.mark.parametrize(("release", "user"), [("1.9.0", "ann"), ("1.10.0", "nobody")])
+def test_yunikorn_no_longer_reads_the_user_from_a_label(file, release, user):
+    labels = {"yunikorn.apache.org/username": "ann"}
+    pod = obj("v1", "Pod", "p", {"labels": labels}, spec=pod_spec(1, schedulerName="yunikorn"))
+    (application,) = gangproof.load(file(node("n"), pod, running(f"yunikorn:scheduler-{release}"))).cluster.applications
+    assert application.user.name == user
