@@ -94,7 +94,7 @@ CASES = {
             waiting("p", cpu=30),
         ],
         FAIR,
-        {"0.19.7": {"other"}, "0.19.8": None, "0.21.0": {"p1", "p2"}},
+        {"0.19.7": "loop", "0.19.8": None, "0.21.0": {"p1", "p2", "other"}},  # p1 then reclaims its quota
     ),
     "the nominal quota of a cohort counts": (
         [
