@@ -112,6 +112,7 @@ def installed_configuration(collection: Contents) -> Configuration:
     own_namespace = config.optional("namespace", Field.string, "kueue-system")
     not_system = Requirement(NAMESPACE_NAME, Operator.NOT_IN, ("kube-system", own_namespace))
     selector = config.get("managedJobsNamespaceSelector")
+    kinds: frozenset[str] | None
     if given:
         kinds = _kinds(section(config, "integrations"))
     else:

@@ -118,7 +118,7 @@ class Table:
             return self._struct(schema["properties"], name)
         if json_type == "string" and "enum" in schema:
             return "|".join(f"={value}" for value in schema["enum"])
-        return _SCALARS.get(json_type, "any")
+        return _SCALARS.get(str(json_type), "any")
 
     def _referred_type(self, full_name: str, definitions: Schema) -> str:
         name = _short_name(full_name)
@@ -316,7 +316,13 @@ def table_text(table: Table, sources: dict[str, list[str]], added: dict[str, dic
             other_kinds[group].append(kind)
     roots = [struct for versions in kinds.values() for struct in versions.values()]
     structs = _without_copies(_reachable(table.structs, roots), kept={*roots, *_EMBEDDED, _METADATA})
-    sections = {"sources": sources, "kinds": kinds, "other_kinds": other_kinds, "structs": structs, "added_keys": added}
+    sections: dict[str, dict[str, Any]] = {
+        "sources": sources,
+        "kinds": kinds,
+        "other_kinds": other_kinds,
+        "structs": structs,
+        "added_keys": added,
+    }
     return "{\n" + ",\n".join(_section_text(name, entries) for name, entries in sections.items()) + "\n}\n"
 
 

@@ -179,7 +179,7 @@ activeDeadlineSeconds dnsPolicy nodeSelector serviceAccountName serviceAccount a
 hostNetwork hostPID hostIPC shareProcessNamespace securityContext imagePullSecrets hostname subdomain affinity
 schedulerName tolerations hostAliases priorityClassName priority dnsConfig readinessGates runtimeClassName
 enableServiceLinks preemptionPolicy overhead topologySpreadConstraints setHostnameAsFQDN os hostUsers schedulingGates
-resourceClaims resources hostnameOverride workloadRef schedulingGroup evictionResponders"""
+resourceClaims resources hostnameOverride workloadRef schedulingGroup evictionResponders podNetwork"""
 
 
 def test_the_schemas_cover_pod_spec_and_every_kind():
