@@ -119,6 +119,11 @@ def showing(name: str) -> Iterator[Bar]:
         display.close()
 
 
+def running_bar() -> Bar | None:
+    """Return the bar that the running call shows, if any."""
+    return _BAR.get()
+
+
 def without_bars() -> contextlib.AbstractContextManager[object]:
     """Erase the bars of the terminal while a message is printed."""
     if bars := getattr(sys.modules.get("tqdm"), "tqdm", None):

@@ -29,6 +29,8 @@ from model.language import Action, Location, Machine
 from model.language.machine.out_of_date import Note
 from model.language.printing.helpers import HelperWording
 from model.language.terms.walking import walk
+from model.results.doubts import hidden_deadlocks
+from model.results.merging import without_blocks
 from model.results.trace import in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import NumberedMember, assignment
@@ -303,7 +305,10 @@ def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, 
 
 def warnings_of_both(old: Verdict, new: Verdict) -> list[str]:
     """Return each warning once. One that only the old spec has says so, and cannot hide a fault of the new one."""
-    of_old = [text if text in new.warnings else _about_the_old_spec(text) for text in old.warnings]
+    if not (old.audit.lost_end or hidden_deadlocks(old.warnings)):
+        new = new.warning_of_lost_end()  # a violation that both specs have must not stand in for it
+    # That the old spec never enters a block says nothing about the change, whose point may be to enter it.
+    of_old = [text if text in new.warnings else _about_the_old_spec(text) for text in without_blocks(old).warnings]
     return list(dict.fromkeys([*of_old, *new.warnings]))
 
 

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from gangproof.runtime.errors import UnknownKeyError
 from model.difference.evidence import Edited, Effect, Inclusion, MostCalls
@@ -31,6 +31,9 @@ from model.results.finding import as_finding
 from model.results.main_properties import main_properties
 from model.results.outcome import WORST_FIRST, worst_of
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
+
+if TYPE_CHECKING:
+    from model.difference.tally import Tally
 
 DRAWN: Final = "drawn"
 """The name of the scope of a part that the draws have added."""
@@ -54,6 +57,16 @@ class BrokenScope:
     name: str
     properties: tuple[str, ...]
     command: str
+
+
+@dataclass(frozen=True, slots=True)
+class Shift:
+    """A cost or the most calls of an action moves one way in so many ``sets``. The ``example`` has the most of that."""
+
+    name: str
+    figures: MostCalls
+    sets: int
+    example: Difference
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -89,6 +102,10 @@ class Difference:
     """A diff of one set also takes a short look at the scopes. In these, a property breaks or may do so."""
     draws: Draws | None = None
     """With the option ``draws``, what they have covered."""
+    counts: Tally | None = field(default=None, compare=False)
+    """With several sets, how many have each fact. Of the draws, it has those that got a plain diff."""
+    shifts: tuple[Shift, ...] = field(default=(), compare=False)
+    """With several sets, each figure that falls in some, and then each that rises in some."""
 
     @property
     def edits(self) -> tuple[Edited, ...]:
@@ -257,8 +274,13 @@ class Difference:
         return next((part for part in self.scopes if part.place.command), None)
 
     def part_with_calls(self, action: str) -> Difference:
-        """Return the first part that has the merged ``most_calls`` of ``action``. Without parts, that is this one."""
-        return next((part for part in self.scopes if part.most_calls.get(action) == self.most_calls[action]), self)
+        """Return the first part that has the merged figures of ``action``, or of a cost. Without parts, this one."""
+        merged = dict(self.costs)[action]
+        return next((part for part in self.scopes if dict(part.costs).get(action) == merged), self)
+
+    def fixed_parameters(self, side: Verdict) -> dict[str, Any]:
+        """The parameters of ``old`` or ``new`` that differ from their defaults, and are the same in every set."""
+        return side.changed_parameters
 
     def part_with(self, taken: PropertyVerdict | Inclusion | None) -> Difference:
         """Return the part from which the merge has ``taken`` a verdict or a run. Without parts, that is this one."""

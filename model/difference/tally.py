@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
@@ -17,7 +17,7 @@ from model.difference.comparing import never_run, warnings_of_both
 from model.difference.evidence import NO_EFFECT, Effect, Inclusion, MostCalls
 from model.difference.facts import Fact, Kind, facts_of
 from model.difference.property_change import PropertyChange, Trend
-from model.difference.result import Difference, Place
+from model.difference.result import Difference, Place, Shift
 from model.results.covered import in_sets
 from model.results.leading import trace_rank
 from model.results.merging import merged
@@ -54,6 +54,28 @@ class Tally:
         return {name: found[name] for name in sorted(found) if name and found[name]}
 
     @property
+    def sets(self) -> int:
+        """The number of sets that both specs accept."""
+        return self.count(Kind.BOTH)
+
+    def without(self, properties: Collection[str]) -> Tally:
+        """A copy that has no facts about these properties."""
+        kept = {fact: count for fact, count in self.counts.items() if fact.subject not in properties}
+        return replace(self, counts=Counter(kept))
+
+    def shifts(self, counts: Counter[Fact] | None = None) -> tuple[Shift, ...]:
+        """The greatest fall and rise of each figure, with the sets that move the same way, by these ``counts``."""
+        sets: Counter[tuple[str, bool]] = Counter()
+        for fact, count in (self.counts if counts is None else counts).items():
+            if fact.kind is Kind.CALLS:
+                name, figures = fact.cost
+                sets[name, figures.increase > 0] += count
+        return tuple(
+            Shift(name, figures, sets[name, figures.increase > 0], self.examples[Fact(Kind.CALLS, (name, figures))])
+            for name, figures in greatest_changes(self.examples)
+        )
+
+    @property
     def violating(self) -> dict[str, int]:
         """For each property, the sets that both specs accept, and in which the new one violates it."""
         total = Counter(self.of(Kind.VIOLATED_AS_STATED)) + Counter(self.of(Kind.ONLY_AS_RESTATED))
@@ -75,6 +97,10 @@ class Tally:
         edits = {(edit.kind, edit.name): edit for part in reversed(parts) for edit in part.effect.edits}
         unused = (name for part in parts for name in never_run(*part.machines, part.effect.edits, new))
         has_no_effect = not any(self.counts[fact] or fact in self.examples for fact in _EFFECTS)
+        greatest = dict(greatest_changes(self.examples))  # a rise takes the place of a fall
+        totals = {
+            name: greatest.get(name, figures) for part in reversed(parts) for name, figures in part.totals.items()
+        }
         return replace(
             parts[0],
             old=old,
@@ -84,7 +110,10 @@ class Tally:
             only_old=parts[0].only_old and _shortest([part.only_old for part in parts if part.only_old]),
             warnings=_warnings(parts, old, new, has_no_effect=has_no_effect),
             effect=Effect(edits=tuple(edits.values()), never_run=tuple(dict.fromkeys(unused)), is_none=has_no_effect),
-            most_calls={**parts[0].most_calls, **greatest_changes(self.examples)},
+            most_calls={**parts[0].most_calls, **{name: greatest[name] for name in greatest if name not in totals}},
+            totals=totals,
+            counts=self,
+            shifts=self.shifts(),
             place=Place(),
             scopes=tuple(shown),
         )
@@ -174,15 +203,16 @@ def as_newly_accepted(found: Difference) -> Difference:
     return replace(found, properties=tuple(changes), place=replace(found.place, is_newly_accepted=True))
 
 
-def greatest_changes(facts: Iterable[Fact]) -> dict[str, MostCalls]:
-    """For each action whose most calls change, the greatest increase. Without one, the greatest decrease."""
+def greatest_changes(facts: Iterable[Fact]) -> list[tuple[str, MostCalls]]:
+    """The greatest fall of each cost or action that has one, and then the greatest rise of each that has one."""
 
     def weight(cost: tuple[str, MostCalls]) -> tuple[bool, float, float, float]:
         _, figures = cost
         old, new = (math.inf if figure is None else figure for figure in figures)
         return figures.increase > 0, abs(figures.increase), new, -old
 
-    return dict(sorted((fact.cost for fact in facts if fact.kind is Kind.CALLS), key=weight))
+    ascending = sorted((fact.cost for fact in facts if fact.kind is Kind.CALLS), key=weight)
+    return list({(name, figures.increase > 0): (name, figures) for name, figures in ascending}.values())
 
 
 def _rank(part: Difference, fact: Fact, distance: int) -> tuple[Any, ...]:

@@ -77,19 +77,22 @@ class Story:
 
     def blocks(self) -> list[Block]:
         """The constants, the steps and the ending."""
+        steps = Steps(
+            steps=[row.as_step() for row in (*self.rows, *self.loop)], loop_start=len(self.rows) if self.loop else None
+        )
+        return [self.setting(), steps, Facts(self.ending, is_finding=True)]
+
+    def setting(self) -> document.Constants:
+        """What stays the same during the run."""
         tables = [
             Table((sort.sort, *sort.columns), [(names, *values) for names, values in sort.rows])
             for sort in self.constants
         ]
-        constants = document.Constants(
+        return document.Constants(
             tables=tables,
             left_out=[f"and {sort.left_out} more of {sort.sort}" for sort in self.constants if sort.left_out],
             values=", ".join(f"{name} = {value}" for name, value in self.parameters),
         )
-        steps = Steps(
-            steps=[row.as_step() for row in (*self.rows, *self.loop)], loop_start=len(self.rows) if self.loop else None
-        )
-        return [constants, steps, Facts(self.ending, is_finding=True)]
 
     def to_json(self) -> StoryJson:
         """The same as JSON."""

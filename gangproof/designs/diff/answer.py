@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import changes_in_force, instance_text, warning_lines
-from gangproof.designs.diff.costs import cost_table, same_costs
+from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
 from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_healed
+from gangproof.designs.diff.ranges_counts import examples, property_table
 from gangproof.designs.diff.runs import (
     begins_with,
     failing_run,
@@ -21,8 +22,8 @@ from gangproof.output.document import Block, Code, Details, Headline, Hint, Line
 from gangproof.output.text import counted
 from model.difference import Difference
 from model.difference.evidence import NO_EFFECT
+from model.difference.facts import Fact, Kind
 from model.difference.property_change import Trend
-from model.results.covered import in_sets
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
 
@@ -33,14 +34,16 @@ if TYPE_CHECKING:
 def diff_blocks(found: Diffed, shown: str | None) -> Iterator[Block]:
     """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
     sides = map(_side, ("old", "new"), found.names, (found.old, found.new), strict=True)
-    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_below_headline(found)])
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *below_headline(found)])
     if found.scopes and not found.draws:
         yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
-    yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "")
-    yield same_costs(found)
-
     healed = healed_names(found)
     name = shown or found.leading_name
+    with_a_run = [Fact(Kind.BROKE, name), Fact(Kind.WORSE, name), *(Fact(Kind.HEALED, first) for first in healed[:1])]
+    yield from _counts_of_draws(found, told=with_a_run)
+    yield cost_table(found, costed_sets(found))
+    yield same_costs(found)
+
     is_gain_first = shown is None and found.outcome is Outcome.HOLDS and bool(found.better or (healed and not name))
     if is_gain_first:
         part = found.part_with(found[healed[0]].old)
@@ -56,6 +59,8 @@ def diff_blocks(found: Diffed, shown: str | None) -> Iterator[Block]:
     if healed and not is_gain_first:
         part = found.part_with(found[healed[0]].old)
         yield healed_briefly(part, healed[0], found.where(part))
+    if found.draws is not None and found.draws.exclusion is not None:
+        yield from found.draws.exclusion.blocks()
     yield advice_on_doubt(found)
     yield other_violations(found, name)
 
@@ -138,11 +143,12 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
     return f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})"
 
 
-def _below_headline(found: Diffed) -> Iterator[Block]:
+def below_headline(found: Diffed) -> Iterator[Block]:
+    """Yield the sentence on the sets that were compared, and the command for the one that decides."""
     if found.broken_scopes:
         yield _repetition(found.broken_scopes[0].command)
     yield extent(found)
-    if found.drawn is not None:
+    if found.drawn is not None and found.drawn.notable:
         yield _repetition(found.drawn.place.command)
 
 
@@ -150,6 +156,15 @@ def _repetition(command: str) -> Lines:
     """A comment's reader copies the whole block of code, so there it has only the command."""
     one_line = Code(f"To repeat it: {command}")
     return Lines([Only(~Medium.COMMENT, [one_line]), Only(Medium.COMMENT, ["To repeat it:", Code(command)])])
+
+
+def _counts_of_draws(found: Diffed, told: list[Fact]) -> Iterator[Block]:
+    if found.draws is None or found.counts is None or found.counts.sets <= 1:
+        return
+    headings, rows = property_table(found.counts)
+    if rows:
+        yield Lines([f"Of {costed_sets(found)}:", Table(headings, rows)])
+        yield Lines(list(examples(found.counts, found.where, told=told)))
 
 
 def _scope_rows(found: Difference) -> Iterator[tuple[str, ...]]:
@@ -177,7 +192,8 @@ def _properties(found: Difference) -> Iterator[Block]:
         if change.old_statement is not None:
             rows.append(("... as restated", "-", _status(change.new_statement), ""))
     yield Table(("property", "old", "new", "change"), rows)
-    if others := len(found.properties) - len(found.notable):
+    counted_above = [name for name, *_ in property_table(found.counts)[1]] if found.counts else []
+    if others := len({change.name for change in found.properties} - {c.name for c in found.notable} - {*counted_above}):
         yield f"{counted(others, 'other property holds', 'other properties hold')} in both."
 
 

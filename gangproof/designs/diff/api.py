@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from gangproof.designs.diff.result import Diffed, diffed
@@ -19,7 +19,7 @@ from gangproof.output.answer import with_notices
 from gangproof.output.document import Block, Details
 from gangproof.runtime.arguments import StrPath, bytes_of, check_limits, selection_of
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
-from gangproof.runtime.progress import shows_progress, states
+from gangproof.runtime.progress import Bar, Status, running_bar, shows_progress, states
 from model.difference.observing import RefinementMapping
 from model.explore import Progress
 from model.language import Machine
@@ -57,7 +57,7 @@ def diff(
     ``only`` names the properties that count, as in `check`.
     ``scopes`` also compares the specs in each scope that either declares. ``time_limit`` is for all.
     Without it and without sizes, a short search of those scopes adds ``warnings`` and ``broken_scopes``.
-    ``draws`` compares those scopes, and then seeks a worse set among that many drawn ones, as in `check`.
+    ``draws`` compares those scopes, and then seeks worse and better sets among that many drawn ones, as in `check`.
     A parameter may be a `Between`. The result then has ``ranges``, which counts the sets in which each property has
     healed or broken, and ``rows()``. ``assume`` leaves out the sets for which it is false, as in `check`.
 
@@ -78,6 +78,7 @@ def diff(
     if draws is not None and has_parameter(sides, "draws"):
         sides, draws = with_parameter(sides, "draws", draws), None
     check_limits(draws=draws)
+    shown = _Progress(progress, running_bar())
     options = DiffOptions(
         names=selection_of(only),
         mapping={} if refines and mapping is None else mapping,
@@ -85,7 +86,8 @@ def diff(
         max_states=max_states,
         max_memory=bytes_of(max_memory),
         time_limit=time_limit,
-        progress=progress,
+        progress=shown.of_one_search if progress else None,
+        tell=shown.of_many_sets,
         stop=stop,
     )
 
@@ -102,6 +104,25 @@ def diff(
         check_properties(machines[1], [html_for], *(part.machines[1] for part in result.scopes))
         write_text(Path(html), _page(result, html_for), OutputKind.PAGE)
     return result
+
+
+@dataclass
+class _Progress:
+    """Of a diff of many sets, the ``bar`` shows how far it is in those, and not in the search of the present one."""
+
+    callback: Callable[[Progress], None] | None
+    bar: Bar | None
+    _of_sets: str = ""
+
+    def of_one_search(self, progress: Progress) -> None:
+        if self.callback is not None:
+            self.callback(progress)
+        self.of_many_sets(self._of_sets)
+
+    def of_many_sets(self, text: str) -> None:
+        self._of_sets = text
+        if text and self.bar is not None:
+            self.bar.update(Status(text))
 
 
 def _about(verdict: Verdict, built: Machine) -> Verdict:

@@ -1,48 +1,74 @@
-"""The table of the most times that each action can happen in one run, before and after a change."""
+"""The table of what a run can cost at most, before and after a change: the spec's own costs, and its actions' calls."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.document import Block, Hint, Lines, Table
+from gangproof.designs.check.costs import figure_text
+from gangproof.output.document import Block, Details, Hint, Lines, Medium, Only, Table
 from gangproof.output.text import counted
 from model.difference.evidence import MostCalls
+from model.difference.ranking import changed_costs
+from model.difference.result import Shift
 from model.results.covered import in_sets
+from model.results.wording import listed
 
 if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
 
-_MAX_COSTS: Final = 5
+_MAX_ACTIONS: Final = 5
 """When a loop comes or goes, the figures of all its actions change."""
-_MAX_COSTS_OF_MANY_SETS: Final = 3
-"""Each also names its set, which may take several lines."""
+_MAX_ACTIONS_OF_MANY_SETS: Final = 3
+"""Each may have two rows, and each row names its set."""
+_HEADINGS: Final = ("in one run, at most", "before", "after")
 
 
-def cost_table(found: Diffed, among: str, sets_like: Callable[[str, MostCalls], int | None] = lambda *_: None) -> Block:
-    """The first figures that change, and the first that rises, because falling ones must not hide it.
+def cost_table(found: Diffed, among: str = "", *, prefers_named: bool = False) -> Block:
+    """The spec's own costs, and the first actions whose most calls change. ``prefers_named`` omits those if it can.
 
-    If they are the greatest changes ``among`` several sets, each names its set, and counts the ``sets_like`` it.
+    If the answer is about several sets, ``among`` says which. A figure then has a row for each direction.
     """
-    costs = found.costs
-    rising = [cost for cost in costs if cost[1].increase > 0]
-    rows = []
-    for action, most in dict([*costs[: _MAX_COSTS_OF_MANY_SETS if among else _MAX_COSTS], *rising[:1]]).items():
-        row = [action, *("no limit" if calls is None else f"{calls:,}" for calls in most)]
+    if among:
+        figures: dict[str, MostCalls] = {}
+        for shift in found.shifts:  # a rise comes after a fall, and decides the rank
+            figures[shift.name] = shift.figures
+    else:
+        figures = {**dict(found.costs), **found.totals}
+    named = [name for name in found.totals if name in figures]
+    calls = {name: most for name, most in figures.items() if name not in found.totals}
+    actions = [] if prefers_named and found.totals else [name for name, _ in changed_costs(calls, found.machines)]
+    rising = [name for name in actions if figures[name].increase > 0]
+    # Falling figures must not hide the first that rises.
+    shown = dict.fromkeys([*named, *actions[: _MAX_ACTIONS_OF_MANY_SETS if among else _MAX_ACTIONS], *rising[:1]])
+
+    def table(names: Iterable[str]) -> Table:
         if among:
-            sets = sets_like(action, most)
-            share = f"; {'rises' if most.increase > 0 else 'falls'} in {in_sets(sets)}" if sets else ""
-            row.append(found.where(found.part_with_calls(action)) + share)
-        rows.append(row)
-    headings = ["in one run, at most", "before", "after", *(["where"] if among else [])]
-    caption = f"The greatest changes in {among}, each with the figures of one set:" if among and rows else ""
-    others = len(costs) - len(rows)
-    more: Block = ""
-    if others:
-        more = Hint(
-            f"... and {counted(others, 'other action')}", command="--json lists all", python="most_calls lists all"
-        )
-    return Lines([caption, Table(headings, rows), more])
+            rows = [_row(found, shift) for name in names for shift in found.shifts if shift.name == name]
+            return Table((*_HEADINGS, "where"), rows)
+        return Table(_HEADINGS, [(name, *map(figure_text, figures[name])) for name in names])
+
+    blocks: list[Block] = [f"The greatest changes in {among}:" if among and shown else "", table(shown)]
+    if others := [name for name in actions if name not in shown]:
+        more = f"and {counted(len(others), 'other action')}"
+        how = Hint(f"... {more}", command="--json lists all", python="most_calls lists all")
+        blocks += [Only(~Medium.PAGE, [how]), Only(Medium.PAGE, [Details(more, lambda: [table(others)])])]
+    if same := [name for name in found.totals if name not in figures]:
+        blocks.append(f"{listed(same)} {'is' if len(same) == 1 else 'are'} the same in {among}.")
+    return Lines(blocks)
+
+
+def _row(found: Diffed, shift: Shift) -> tuple[str, ...]:
+    direction = "rises" if shift.figures.increase > 0 else "falls"
+    where = f"{direction} in {in_sets(shift.sets)}; most {found.where(shift.example)}"
+    return shift.name, *map(figure_text, shift.figures), where
+
+
+def costed_sets(found: Diffed) -> str:
+    """Name the sets whose figures are known, or nothing for a diff of one set."""
+    if found.draws is not None and found.counts is not None and found.counts.sets > 1:
+        return f"the {in_sets(found.counts.sets)} that had a diff of their own"
+    return in_sets(sum(bool(part.most_calls) for part in found.scopes)) if len(found.scopes) > 1 else ""
 
 
 def same_costs(found: Diffed) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict, cast
 
+from model.difference.facts import Fact, Kind
 from model.results.json_types.common import OutcomeJson, SpecJson
 from model.results.json_types.sets import DrawsJson, RangesJson
 from model.results.json_types.traces import EvidenceJson, StepJson
@@ -13,6 +14,8 @@ if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
     from model.difference import Inclusion, PropertyChange
     from model.difference.over_ranges.changes import Changes
+    from model.difference.result import Shift
+    from model.difference.tally import Tally
     from model.results.verdict import Verdict
 
 
@@ -71,7 +74,7 @@ class InclusionJson(TypedDict):
 
 
 class MostCallsJson(TypedDict):
-    """The most times that an action happens in one run of each spec. null means that there is no limit."""
+    """The most calls of an action, or the greatest total of a cost, in one run of each spec. null is no limit."""
 
     old: int | None
     new: int | None
@@ -93,6 +96,7 @@ class DifferenceJson(TypedDict):
     still_violated: Sequence[str]
     no_effect: bool
     most_calls: dict[str, MostCallsJson]
+    costs: NotRequired[dict[str, MostCallsJson]]
 
 
 class BrokenScopeJson(TypedDict):
@@ -161,6 +165,32 @@ class ChangesJson(RangesJson):
     costs: dict[str, CostJson]
 
 
+class ShiftJson(MostCallsJson):
+    """A cost or an action moves this way in so many sets. It moves most at the set that has these figures."""
+
+    name: str
+    direction: Literal["falls", "rises"]
+    sets: int
+    at: dict[str, Any]
+
+
+class ExampleJson(TypedDict):
+    """A property has changed in this way in so many sets, such as the one at these values."""
+
+    name: str
+    change: Literal["healed", "broke", "worse"]
+    sets: int
+    at: dict[str, Any]
+
+
+class DirectionsJson(TypedDict):
+    """Gains and losses in the sets that were compared. Of the draws, those are the ones that had a plain diff."""
+
+    sets: int
+    properties: list[ExampleJson]
+    figures: list[ShiftJson]
+
+
 class DiffAnswer(DifferenceJson):
     """What a change does. With a mapping, refines is the verdict of only_new, and only_old is null.
 
@@ -173,6 +203,7 @@ class DiffAnswer(DifferenceJson):
     ranges: NotRequired[ChangesJson | None]
     draws: NotRequired[DrawsJson | None]
     assumption: NotRequired[str | None]
+    directions: NotRequired[DirectionsJson | None]
 
 
 def diff_answer(result: Diffed) -> DiffAnswer:
@@ -194,7 +225,29 @@ def diff_answer(result: Diffed) -> DiffAnswer:
         "ranges": ranges,
         "draws": None if result.draws is None else result.draws.to_json(),
         "assumption": result.new.assumption or None,
+        "directions": None if result.counts is None else _directions(result.counts, result.shifts),
     }
+
+
+def _directions(tally: Tally, shifts: Sequence[Shift]) -> DirectionsJson:
+    properties: list[ExampleJson] = [
+        {"name": name, "change": kind.value, "sets": sets, "at": dict(tally.examples[Fact(kind, name)].point)}
+        for kind in (Kind.HEALED, Kind.BROKE, Kind.WORSE)
+        for name, sets in tally.of(kind).items()
+        if Fact(kind, name) in tally.examples
+    ]
+    figures: list[ShiftJson] = [
+        {
+            "name": shift.name,
+            "direction": "rises" if shift.figures.increase > 0 else "falls",
+            "old": shift.figures.old,
+            "new": shift.figures.new,
+            "sets": shift.sets,
+            "at": dict(shift.example.point),
+        }
+        for shift in shifts
+    ]
+    return {"sets": tally.sets, "properties": properties, "figures": figures}
 
 
 def _changes(changes: Changes, result: Diffed) -> ChangesJson:
@@ -231,6 +284,7 @@ def _difference(result: Diffed) -> DifferenceJson:
         "still_violated": result.still_violated,
         "no_effect": result.effect.is_none,
         "most_calls": {name: {"old": old, "new": new} for name, (old, new) in result.most_calls.items()},
+        "costs": {name: {"old": old, "new": new} for name, (old, new) in result.totals.items()},
     }
 
 

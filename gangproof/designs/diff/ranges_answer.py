@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import instance_text
 from gangproof.designs.diff.answer import advice_on_doubt, healed_names, notes, other_runs, other_violations
+from gangproof.designs.diff.comment import comment_blocks
 from gangproof.designs.diff.costs import cost_table
-from gangproof.designs.diff.ranges_counts import cost_in_sound_sets, property_table
+from gangproof.designs.diff.ranges_counts import cost_in_sound_sets, examples, property_table
 from gangproof.designs.diff.ranges_headline import extent, lead_in, remarks
 from gangproof.designs.diff.runs import failing_run, healed_briefly
 from gangproof.output.document import Block, Code, Headline, Lines, Patch, Section, Table
@@ -33,12 +34,17 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
         for side, spec, verdict in zip(("old", "new"), found.names, (found.old, found.new), strict=True)
     )
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), extent(found)])
-    yield Table(*property_table(found.ranges))
+    yield Table(*property_table(found.ranges.tally))
     yield Lines(remarks(found))
-    yield cost_table(found, _costed_sets(found.ranges), found.ranges.sets_like)
+    yield cost_table(found, _costed_sets(found.ranges))
     yield Lines([" ".join(cost_in_sound_sets(found.ranges))])
-    yield _healed(found)
-    if name := shown or found.leading_name:
+    gain, name = _first_gain(found), shown or found.leading_name
+    told = [*filter(None, [gain]), Fact(Kind.BROKE, name), Fact(Kind.WORSE, name)]
+    yield Lines(list(examples(found.ranges.tally, found.where, told=told)))
+    if gain is not None:
+        part = found.ranges.tally.examples[gain]
+        yield healed_briefly(part, str(gain.subject), found.where(part))
+    if name:
         part = found.part_with(found[name].latest)
         yield from failing_run(part, name, lead=Lines([f"{lead_in(found, name)}."]), is_in_headline=True)
         yield _edits(part)
@@ -52,20 +58,32 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
     yield from other_runs(found, failing=name, healed=None)
 
 
+def ranges_comment(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
+    """Yield the same as a comment."""
+    opening = [" ".join([extent(found), *(remark for remark in remarks(found) if isinstance(remark, str))])]
+    table = cost_table(found, _costed_sets(found.ranges), prefers_named=True)
+    costs = Lines([table, " ".join(cost_in_sound_sets(found.ranges))])
+    yield from comment_blocks(found, shown, opening=opening, costs=costs)
+    if name := shown or found.leading_name:
+        yield Section(
+            f"To repeat the violation of {name}:", [Code(found.command_of(found.part_with(found[name].latest), name))]
+        )
+
+
 def _costed_sets(changes: Changes) -> str:
     if changes.costed == changes.covered.searched and not changes.ended_by:
         return changes.covered.share_searched
     return f"the {in_sets(changes.costed)} that had a diff of their own"
 
 
-def _healed(found: DiffedInRanges) -> Block:
-    """A run that no longer fails, from the nearest set that has one."""
-    examples = found.ranges.tally.examples
+def _first_gain(found: DiffedInRanges) -> Fact | None:
+    """The fact whose example has the run that no longer fails."""
+    parts = found.ranges.tally.examples
     for name in sorted((change.name for change in found.properties), key=found.is_secondary):
         for fact in (Fact(Kind.HEALED, name), Fact(Kind.BETTER, name)):
-            if fact in examples and name in healed_names(examples[fact]):
-                return healed_briefly(examples[fact], name, found.where(examples[fact]))
-    return ""
+            if fact in parts and name in healed_names(parts[fact]):
+                return fact
+    return None
 
 
 def _edits(part: Difference) -> Block:

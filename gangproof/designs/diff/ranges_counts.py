@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import Final
 
 from gangproof.output.text import counted
@@ -11,14 +11,16 @@ from model.difference.facts import Fact, Kind
 from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.pair import other_than_defaults
 from model.difference.result import Difference
+from model.difference.tally import Tally
 from model.parameters.points import Point
 from model.results.covered import in_sets
 from model.results.wording import format_values, listed
 
 _USUAL_HEADINGS: Final = ("healed", "broke", "still violated")
+_VERBS: Final = {Kind.HEALED: "no longer fails", Kind.BROKE: "breaks", Kind.WORSE: "gets worse"}
 
 
-def property_table(changes: Changes) -> tuple[list[str], list[list[str]]]:
+def property_table(changes: Tally) -> tuple[list[str], list[list[str]]]:
     """The headings, and a row for each property that has changed or is violated. No set is in two columns."""
     worse, perhaps_worse = Counter(changes.of(Kind.WORSE)), Counter(changes.of(Kind.PERHAPS_WORSE))
     counts = {
@@ -34,6 +36,15 @@ def property_table(changes: Changes) -> tuple[list[str], list[list[str]]]:
     names = dict.fromkeys(name for heading in headings for name in counts[heading])
     rows = [[name, *(f"{counts[heading][name]:,}" for heading in headings)] for name in names]
     return ["property", *headings], rows
+
+
+def examples(tally: Tally, where: Callable[[Difference], str], *, told: Collection[Fact] = ()) -> Iterator[str]:
+    """Yield a set for each way in which a property has changed, apart from the facts that are ``told`` with a run."""
+    for kind, verb in _VERBS.items():
+        for name in tally.of(kind):
+            fact = Fact(kind, name)
+            if fact in tally.examples and fact not in told:
+                yield f"{name} {verb} {where(tally.examples[fact])}."
 
 
 def place(changes: Changes, point: Point) -> str:
@@ -93,6 +104,8 @@ def _lost_run(changes: Changes, example: Difference) -> str:
     """A figure says more than the last step of a run."""
     where = place(changes, example.point)
     for name, (before, after) in example.costs:
+        if name in example.totals:
+            continue
         if after and (before is None or after < before):
             earlier = "had no limit" if before is None else f"was {before:,}"
             return f"For example, {where}, {name} happens at most {counted(after, 'time')}; that {earlier}."

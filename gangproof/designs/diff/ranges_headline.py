@@ -80,7 +80,7 @@ def lead_in(found: DifferenceInRanges, name: str) -> str:
 
 
 def _finding(found: DifferenceInRanges) -> str:
-    gains = [] if found.ranges.ended_by else list(_gains(found))
+    gains = list(_gains(found))
     if found.outcome is Outcome.VIOLATED:
         finding = ", but ".join(" and ".join(words) for words in (gains, list(_losses(found))) if words)
     elif found.outcome is Outcome.HOLDS:
@@ -93,6 +93,9 @@ def _finding(found: DifferenceInRanges) -> str:
 
 
 def _gains(found: DifferenceInRanges) -> Iterator[str]:
+    if found.ranges.ended_by:
+        yield from [f"heals {listed_briefly(_healed(found))} in some sets"] if _healed(found) else []
+        return
     if wholly := [name for name in _healed(found) if name in found.healed]:
         yield f"heals {listed_briefly(wholly)}"
     if partly := [name for name in _healed(found) if name in found.still_violated]:

@@ -7,9 +7,11 @@ from dataclasses import dataclass, field, replace
 
 from gangproof.designs.check.result import Checked
 from gangproof.designs.diff import headline, ranges_headline
-from gangproof.designs.diff.answer import diff_blocks
+from gangproof.designs.diff.answer import below_headline, diff_blocks
+from gangproof.designs.diff.comment import comment_blocks
+from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
 from gangproof.designs.diff.json import diff_answer
-from gangproof.designs.diff.ranges_answer import ranges_blocks
+from gangproof.designs.diff.ranges_answer import ranges_blocks, ranges_comment
 from gangproof.designs.diff.ranges_counts import property_table
 from gangproof.output.answer import Answer, Json, as_markdown, with_notices
 from gangproof.output.document import Block
@@ -60,17 +62,21 @@ class Diffed(Answer, Difference):
         """With ranges, one row for each set."""
         raise UsageError("`rows` needs a diff with a range, as in quota=gangproof.Between(1, 6)")
 
-    def document(self, *, shown: str | None = None) -> Iterator[Block]:
-        """Yield the answer, with the new spec's run for the property ``shown``."""
-        return diff_blocks(self, shown)
+    def document(self, *, shown: str | None = None, is_comment: bool = False) -> Iterator[Block]:
+        """Yield the answer or the comment, with the new spec's run for the property ``shown``."""
+        if not is_comment:
+            return diff_blocks(self, shown)
+        table = cost_table(self, costed_sets(self), prefers_named=True)
+        costs = table if to_text([table]) else same_costs(self) or "No figure that is known has changed."
+        return comment_blocks(self, shown, opening=list(below_headline(self)), costs=costs)
 
     def text(self, name: str | None = None) -> str:
         """Return the answer of the command. It has the run of the property ``name``, or the one that matters most."""
         return to_text(with_notices(self, shown=name))
 
     def markdown(self, name: str | None = None) -> str:
-        """Return the same as a comment that is fit to post."""
-        return as_markdown(self, shown=name)
+        """Return a comment that is fit to post: what the change repairs, breaks and costs, with one run."""
+        return as_markdown(self, shown=name, is_comment=True)
 
     def __repr__(self) -> str:
         changes = (f"  {change.name}: {change.description}" for change in self.notable)
@@ -98,20 +104,20 @@ class DiffedInRanges(Diffed, DifferenceInRanges):
     def rows(self, *, time_limit: float | None = None) -> list[Row]:
         """One row for each set that both specs accept, for ``pandas.DataFrame``. This searches the ranges again.
 
-        A row has the parameters with a range, what became of each property, and the cost. Above 100,000 sets, the rows
-        are a seeded uniform sample, and a warning says so.
+        A row has the parameters with a range, what became of each property, and each cost before and after the change.
+        Above 100,000 sets, the rows are a seeded uniform sample, and a warning says so.
         """
         return self.find_rows(time_limit)
 
     def remark_on(self, change: PropertyChange) -> str:
         """The row of the table for this property."""
-        (_, *headings), rows = property_table(self.ranges)
+        (_, *headings), rows = property_table(self.ranges.tally)
         counts = next((counts for name, *counts in rows if name == change.name), ())
         cells = [f"{heading} in {count}" for heading, count in zip(headings, counts, strict=False) if count != "0"]
         return f"Of {in_sets(self.ranges.covered.searched)}: {', '.join(cells)}" if cells else ""
 
-    def document(self, *, shown: str | None = None) -> Iterator[Block]:
-        return ranges_blocks(self, shown)
+    def document(self, *, shown: str | None = None, is_comment: bool = False) -> Iterator[Block]:
+        return ranges_comment(self, shown) if is_comment else ranges_blocks(self, shown)
 
 
 def _checked(verdict: Verdict, called: str) -> Checked:

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from gangproof.designs.blocks import claim_sentences
+from gangproof.designs.check.costs import calls_text
 from gangproof.designs.diff.pictures import both_sides
 from gangproof.output.document import Block, Facts, Lines, Medium, Only
 from model.difference import Difference, Inclusion
@@ -17,9 +18,6 @@ from model.results.trace import Trace
 from model.results.trace_blocks import TraceRun, run_of
 from model.results.verdict import Outcome
 from model.semantics import Semantics
-
-_MAX_CALLS = 10
-"""Of a run that is told in one sentence."""
 
 
 def failing_run(part: Difference, name: str, *, lead: Block = "", is_in_headline: bool = False) -> Iterator[Block]:
@@ -53,7 +51,7 @@ def healed_run(part: Difference, name: str, *, lead: Block = "") -> Iterator[Blo
     sentence += "." if change.gains_success else ", and no longer does so."
     claim = Lines([sentence, *claim_sentences(replace(change.old, trace=trace), is_in_headline=True)])
     yield _drawn(part, trace, "old", f"A run of the old spec that violates {name}", [lead, claim])
-    if (found := _healing(part, name, trace)) is not None:
+    if (found := healing(part, name, trace)) is not None:
         yield _parting_lines(found)
 
 
@@ -61,7 +59,7 @@ def healed_briefly(part: Difference, name: str, place: str = "") -> Block:
     """Return the same run in a sentence or two."""
     if (trace := part[name].healed_run) is None:
         return ""
-    found = _healing(part, name, trace)
+    found = healing(part, name, trace)
     if part[name].gains_success:
         lead = " ".join(filter(None, (f"{name} no longer fails for certain", place))) + "."
         return Lines([lead])
@@ -85,13 +83,7 @@ def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None, *, 
     else:
         caption = Only(~Medium.PAGE, [f"{runs.summary}:"])  # a page has it as the heading
         run = _drawn(part, runs.trace, runs.side, runs.summary, [lead, caption])
-        if shown is None:
-            yield from (run, _parting_lines(runs.parting))
-        else:  # a comment has one run, and tells any other in a sentence
-            calls = _few([step.call for step in runs.trace.steps]) or "its initial state"
-            parted = _parting_lines(runs.parting, with_facts=False)
-            yield Only(~Medium.COMMENT, [run, _parting_lines(runs.parting)])
-            yield Only(Medium.COMMENT, [lead, f"{runs.summary}: {calls}.", parted])
+        yield from (run, _parting_lines(runs.parting))
 
 
 def begins_with(trace: Trace | None, start: Trace) -> bool:
@@ -108,7 +100,8 @@ def _drawn(part: Difference, trace: Trace, side: str, title: str, introduction: 
     return run_of(trace, title=title, introduction=introduction, draw=functools.partial(both_sides, part, trace, side))
 
 
-def _healing(part: Difference, name: str, trace: Trace) -> Parting | None:
+def healing(part: Difference, name: str, trace: Trace) -> Parting | None:
+    """Return where the new spec parts from ``trace``, which no longer violates the property ``name``."""
     failures = part[name].failures
     if failures is not None and failures.removed is not None:
         return failures.removed.parting
@@ -132,10 +125,5 @@ def _has_facts(trace: Trace, found: Parting) -> bool:
 def _calls(trace: Trace) -> str:
     calls = [step.call for step in trace.steps]
     start = len(calls) if trace.loop_start is None else trace.loop_start
-    stem = f"after {_few(calls[:start])}" if start else "from the start"
-    return f"{stem}, in a loop of {_few(calls[start:])}" if calls[start:] else stem
-
-
-def _few(calls: Sequence[str]) -> str:
-    half = _MAX_CALLS // 2
-    return ", ".join(calls if len(calls) <= _MAX_CALLS else [*calls[:half], "...", *calls[-half:]])
+    stem = f"after {calls_text(calls[:start])}" if start else "from the start"
+    return f"{stem}, in a loop of {calls_text(calls[start:])}" if calls[start:] else stem

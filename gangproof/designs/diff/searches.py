@@ -45,6 +45,8 @@ class DiffOptions:
     max_memory: int | None
     time_limit: float | None
     progress: Callable[[Progress], None] | None
+    tell: Callable[[str], None]
+    """Receives the progress of a search over many sets."""
     stop: Callable[[], bool] | None
 
     @property
@@ -60,7 +62,11 @@ class DiffOptions:
 
     def selected(self, found: Difference) -> Difference:
         """Leave out the properties that do not count."""
-        return restricted_difference(found, self.names) if self.names else found
+        if not self.names:
+            return found
+        found = restricted_difference(found, self.names)
+        left_out = {change.name for change in found.left_out}
+        return replace(found, counts=None if found.counts is None else found.counts.without(left_out))
 
 
 class DiffSearch(abc.ABC):
@@ -81,7 +87,7 @@ class DiffSearch(abc.ABC):
     def _budget(self) -> Budget:
         options = self._options
         deadline = Deadline(options.time_limit, options.stop)
-        return Budget(deadline, max_memory=options.max_memory, max_states=options.max_states)
+        return Budget(deadline, options.tell, max_memory=options.max_memory, max_states=options.max_states)
 
     def _compare(self, old: Machine, new: Machine, budget: Budget) -> Difference:
         """The plain diff of all properties."""
@@ -211,9 +217,9 @@ class _Draws(DiffSearch):
 
         options, budget = self._options, self._budget()
         found = replace(difference_in_scopes(self._by_scope, **options.limits), draws=Draws(self._count))
-        if options.selected(found).outcome is not Outcome.VIOLATED and not found.new.what_to_run:
-            drawing = ChangeDrawing(self._sides, self._instance, found, self._compare, options.names)
-            found = drawing.run(self._count, budget)
+        if not found.new.what_to_run:
+            drawing = ChangeDrawing(self._sides, self._instance, found, self._compare, options.names, self._count)
+            found = drawing.run(budget)
         return options.selected(replace(found, new=replace(found.new, assumption=self._instance.assumption)))
 
 

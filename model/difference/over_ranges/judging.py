@@ -49,7 +49,9 @@ def difference_in_ranges(
         who = "the assumption or a spec" if pair.assumption else "one of the specs"
         raise UsageError(f"there is no set to compare, because {who} rejects each{example}")
 
-    tally = plain.tally
+    tally, singly = plain.tally, plain.counts
+    if ended_by and counts.searched < singly[Fact(Kind.BOTH)]:  # the diagrams had not finished
+        counts.replace_with(singly)
     parts = _compared(tally, pair)
     summary = _unfinished(tally, parts, typical, ended_by) if ended_by else tally.summary(parts)
     covered = counts.covered(
@@ -58,7 +60,7 @@ def difference_in_ranges(
     changes = Changes(
         covered=covered,
         tally=tally,
-        costed=max(tally.count(Kind.COSTED), plain.count(Fact(Kind.COSTED))),
+        costed=max(tally.count(Kind.COSTED), singly[Fact(Kind.COSTED)]),
         rejections=plain.rejections,
         defaults=pair.shared_defaults,
         varied={*covered.ranges, *plain.old_parameters.varied, *plain.new_parameters.varied},
@@ -70,6 +72,8 @@ def difference_in_ranges(
         for part in parts
         for build, machine in zip((pair.build_old, pair.build_new), part.machines, strict=True)
     ]
+    if tally.count(Kind.COSTED) < changes.costed:  # the diagrams have given up on the figures
+        summary = replace(summary, shifts=tally.shifts(singly))
     summary = replace(summary, new=replace(summary.new, assumption=pair.assumption))
     values = {item.name: getattr(summary, item.name) for item in fields(summary)}
     return DifferenceInRanges(**values, ranges=changes, find_rows=functools.partial(rows_of, census, columns, checked))
@@ -105,6 +109,12 @@ class _Counts(SetCounts):
 
     def add_rejected(self, count: int) -> None:
         self.rejected += count
+
+    def replace_with(self, counts: Counter[Fact]) -> None:
+        """Forget the sets so far, and count those with these facts."""
+        self.facts.clear()
+        self.searched = self.rejected = 0
+        self._add(counts)
 
     def _add(self, counts: Counter[Fact]) -> None:
         self.facts.update(counts)

@@ -42,7 +42,6 @@ class DifferenceInRanges(Difference):
         return self.ranges.tally.examples.get(Fact(Kind.LOSES_RUN))
 
     def fixed_parameters(self, side: Verdict) -> dict[str, Any]:
-        """The parameters of ``old`` or ``new`` that differ from their defaults, and do not follow the ranges."""
         return {name: value for name, value in side.changed_parameters.items() if name not in self.ranges.varied}
 
     def command_of(self, part: Difference, name: str | None = None) -> str:

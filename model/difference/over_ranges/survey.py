@@ -50,6 +50,9 @@ _INEXACT: Final = frozenset(
 )
 _MAX_SOUGHT: Final = 500
 """Plain diffs for a fact that would change the verdict. For a small spec, they take half a minute."""
+_WORK_BEFORE_SINGLE_SETS: Final = 4.0
+"""Most searches by diagrams have ended by then, and pay nothing for a partial answer."""
+_SHARE_OF_SINGLE_SETS: Final = 0.25
 _MAX_SOUGHT_BETTER: Final = 5
 """To miss that a property is better only makes the answer say less."""
 
@@ -70,6 +73,23 @@ class BothOpened:
     def rejected(self) -> Sequence[Numbers]:
         """One set of each path on which a spec rejects."""
         return [*self.old.rejected, *self.new.rejected]
+
+
+class _Meanwhile:
+    """Compares a set now and then during a long search by diagrams, which has no result for any set until it ends."""
+
+    def __init__(self, plain: PlainDiffs, box: Box, budget: Budget) -> None:
+        self._plain: Final = plain
+        self._budget: Final = budget
+        self._points: Final = map(box.point, box.in_random_order())
+        self._due = budget.spent + _WORK_BEFORE_SINGLE_SETS
+
+    def __call__(self) -> None:
+        budget, before = self._budget, self._budget.spent
+        if before >= self._due and (point := next(self._points, None)) is not None:
+            self._plain.facts_at(point)
+            # The diagrams keep their own budget, so that this changes no choice between the two routes.
+            self._due, budget.spent = before + (budget.spent - before) / _SHARE_OF_SINGLE_SETS, before
 
 
 class ChangeSurvey:
@@ -123,7 +143,8 @@ class ChangeSurvey:
         return extended
 
     def chart(self, box: Box, opening: BothOpened) -> Chart[Fact]:
-        chart = chart_of(box, opening.old.programs, opening.new.programs, self._budget)
+        meanwhile = _Meanwhile(self._plain, box, self._budget)
+        chart = chart_of(box, opening.old.programs, opening.new.programs, self._budget, meanwhile)
         self._has_calls = Fact(Kind.COSTED) in chart.facts
         if self._redefined and self.accepted in chart.facts:
             return replace(chart, facts={**chart.facts, Fact(Kind.EFFECT): chart.facts[self.accepted]})
@@ -138,7 +159,7 @@ class ChangeSurvey:
         The caller compares each set before it asks for the next.
         """
         told = [fact for kind in _TOLD for fact in chart.facts if fact.kind is kind]
-        told += [Fact(Kind.CALLS, cost) for cost in greatest_changes(chart.facts).items()]
+        told += [Fact(Kind.CALLS, cost) for cost in greatest_changes(chart.facts)]
         yield from (chart.diagrams.nearest(chart.facts[fact]) for fact in told)
         for fact, sets in chart.facts.items():
             if fact not in self._tally.examples and fact.kind not in (Kind.VACUOUS, Kind.CALLS, Kind.TOTAL):

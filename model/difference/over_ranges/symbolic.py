@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from model.difference.costs import shared_costs
@@ -35,10 +35,19 @@ _LEAST_WORK_OF_A_CHART: Final = 0.5
 """A smaller chart counts as this much, so that its figures are always found."""
 
 
-def chart_of(box: Box, olds: Sequence[OpenProgram], news: Sequence[OpenProgram], budget: Budget) -> Chart[Fact]:
-    """Each spec has a program for each path through its comparisons. Raises OutOfRoom, OutOfTime or OutOfWork."""
+def chart_of(
+    box: Box,
+    olds: Sequence[OpenProgram],
+    news: Sequence[OpenProgram],
+    budget: Budget,
+    meanwhile: Callable[[], None] = lambda: None,
+) -> Chart[Fact]:
+    """Each spec has a program for each path through its comparisons. ``meanwhile`` is called often.
+
+    Raises OutOfRoom, OutOfTime or OutOfWork.
+    """
     spent = budget.spent
-    diagrams = Diagrams([*olds, *news][0], box, budget, lambda: None)
+    diagrams = Diagrams([*olds, *news][0], box, budget, meanwhile)
     before = [Outcomes(program, diagrams.shared_with(program), budget) for program in olds]
     after = [Outcomes(program, diagrams.shared_with(program), budget) for program in news]
     some = diagrams.circuit.some

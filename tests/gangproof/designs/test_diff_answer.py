@@ -36,7 +36,7 @@ def in_each_format(found):
             r"start_driver\(job1\).*In the old spec, at step 4, enqueue\(job2\) is blocked",
         ),
         ("after", "repair", "HOLDS", 0, r"restart no limit 0 .*enqueue\(job1\).*bind_driver\(job1\).*enqueue\(job2\)"),
-        ("after", "few_restarts", "BETTER", 0, r"before after [- ]*restart no limit 1 .*has_room_set_aside\(k\)"),
+        ("after", "few_restarts", "BETTER", 0, r"before after [- ]*restart no limit 1 .*restart\(\)"),
     ],
 )
 def test_each_format_has_the_run_and_the_cost(old, new, label, status, told):
@@ -125,8 +125,18 @@ def test_the_answer_says_only_what_is_true_of_each_side():
     assert [(edit.kind, edit.name) for edit in found.edits] == [("action", "admit")]
     assert "cycle gate=open" in str(found)
     assert repr(gangproof.to_json(found)["old"]["parameters"]) == "{'gate': 1}"
-    (never_entered,) = (text for text in found.warnings if "never entered" in text)
-    assert "old spec" in never_entered
+    (never_entered,) = found.old.audit.never_entered
+    assert not [warning for warning in found.warnings if str(never_entered) in warning]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("sides", [("open", "snapshot"), ("snapshot", "open")])
+def test_a_comment_has_one_run_and_no_formula(sides):
+    old, new = ({"gate": gate} for gate in sides)
+    comment = gangproof.diff(cycle, old_parameters=old, new_parameters=new).markdown()
+    assert comment.count("| Step |") == 1
+    assert "runs[job2] = true" in comment
+    assert not re.search(r"used\(\)|ite\(|<=|```diff", comment)
 
 
 def test_a_state_graph_takes_parameters():

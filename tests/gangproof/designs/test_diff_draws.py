@@ -156,3 +156,23 @@ def test_a_limit_gives_unknown():
 def test_bad_input_is_refused(old, options, cause):
     with pytest.raises(UserError, match=cause):
         gangproof.diff(old, unlimited, **{"draws": 5, **options})
+
+
+def test_the_draws_count_the_sets_that_a_repair_heals_and_those_that_its_revert_breaks():
+    repair, revert = (
+        gangproof.diff(*specs, draws=20, assume="quota > 0") for specs in [(unlimited, pool), (pool, unlimited)]
+    )
+    assert (repair.exit_status, repair.healed, repair.effect.is_none) == (0, ("within_quota",), False)
+    assert (revert.exit_status, revert.broke) == (1, ("within_quota",))
+    for found, change in ((repair, "healed"), (revert, "broke")):
+        directions = gangproof.to_json(found)["directions"]
+        (example,) = directions["properties"]
+        assert (example["change"], 1 < example["sets"] < directions["sets"]) == (change, True)
+        assert gangproof.check(unlimited, **example["at"]).outcome is Outcome.VIOLATED
+
+
+def test_the_draws_search_the_old_spec_for_a_rare_fault():
+    def rarely_wrong(jobs: int = 2, quota: int = 2):
+        return unlimited(jobs=jobs, quota=quota) if (jobs, quota) == (4, 3) else pool(jobs, quota)
+
+    assert gangproof.diff(rarely_wrong, pool, draws=40, assume="quota > 0").healed == ("within_quota",)

@@ -298,7 +298,7 @@ def test_the_command_writes_each_format_and_its_advice_repeats_the_run(tmp_path,
     assert cli.run([*shlex.split(repeat)[1:], "--json"]) == 1
     assert json.loads(capsys.readouterr().out)["ranges"] is None
     assert cli.run([*words, "--trace-format", "markdown"]) == 1
-    assert "| `within_quota` | 0 | 3 | 0 |" in capsys.readouterr().out
+    assert re.search(r"`within_quota` .* in 3 of \d+ sets", capsys.readouterr().out)
 
 
 Edit = enum.Enum("Edit", ["none", "rejects", "silent"])
@@ -829,3 +829,47 @@ def test_an_excluded_set_has_a_fault_although_the_old_verdict_is_unknown():
     assert gangproof.diff(old, new, goal=3)["arrives"].old.outcome is Outcome.UNKNOWN
     found = gangproof.diff(old, new, goal=Between(1, 3), assume="goal <= 2")
     assert found.ranges.covered.excluded.faulty == {"arrives": 1}
+
+
+@pytest.mark.extended
+def test_a_figure_has_its_falls_and_its_rises():
+    def steps(limit: int = 1, is_fixed: bool = False):
+        m = Machine("steps")
+        done = m.scalar("done", range(6), init=0)
+        work = m.cost("work")
+
+        @m.action
+        def step():
+            require(done < (2 if is_fixed else limit))
+            done.next += 1
+            work.add(limit)
+
+        @m.terminal
+        def is_idle():
+            return ~m.any_enabled()
+
+        return m
+
+    found = gangproof.diff(steps, new_parameters={"is_fixed": True}, limit=Between(1, 5))
+    figures = gangproof.to_json(found)["directions"]["figures"]
+    assert {(f["name"], f["direction"]): (f["sets"], f["old"], f["new"], f["at"]["limit"]) for f in figures} == {
+        ("work", "falls"): (3, 25, 10, 5),
+        ("work", "rises"): (1, 1, 2, 1),
+        ("step", "falls"): (3, 5, 2, 5),
+        ("step", "rises"): (1, 1, 2, 1),
+    }
+
+
+@pytest.mark.extended
+def test_an_interrupt_of_the_diagrams_leaves_the_sets_that_were_compared_meanwhile(monkeypatch):
+    monkeypatch.setattr("model.difference.over_ranges.survey._WORK_BEFORE_SINGLE_SETS", 0)
+    searches = set()
+
+    def note(progress):
+        searches.add(progress)
+
+    ranges = {"size": Between(1, 9), "quota": Between(1, 40)}
+    found = changed("strict", "right", **ranges, progress=note, stop=lambda: len(searches) > 12)
+    assert found.ranges.ended_by
+    assert 0 < found.ranges.covered.searched < found.ranges.covered.sets
+    assert found.exit_status != 0
