@@ -27,6 +27,7 @@ WORK_BYTES: Final = 48
 """Bytes per state that checking one property may need."""
 _ROOM: Final = 1 << 11
 _CALL_BYTES: Final = 16
+_BYTES_TO_COPY_AN_EDGE: Final = 24  # its number twice, its target and its instance
 _SWEEPS: Final = 8  # this many passes over the edges cost about one depth-first search
 _SKIPPED: Final = 16  # a flagged state is this many times cheaper in a pass
 
@@ -113,6 +114,14 @@ class Graph:
         """The concatenated edges of ``states``, and the number for each state."""
         firsts, counts = np.divmod(self.spans[states], 1 << analyses.DEGREE_BITS)
         return ranges_of(firsts, counts), counts
+
+    def copy_from(self, states: Numbers, budget: Budget) -> Graph:
+        """A graph that has only the edges from ``states``, in arrays of its own with room for any instance."""
+        budget.take(self.spans.nbytes + _BYTES_TO_COPY_AN_EDGE * int(self.degrees[states].sum()))
+        edges, counts = self.edges_of(states)
+        spans = np.zeros_like(self.spans)
+        spans[states] = (np.cumsum(counts) - counts) << analyses.DEGREE_BITS | counts
+        return Graph(spans, self.targets[edges], self.instances[edges].astype(np.uint32), self.ranges)
 
     def components(self, inside: Flags, budget: Budget) -> Components:
         """The components of the subgraph of the states ``inside``."""

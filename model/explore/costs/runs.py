@@ -157,12 +157,12 @@ class CostlyRuns:
             parts = FairParts(self._moves, demanded_of(asked, count), inside, start, budget)
         else:
             # The step gets an instance of its own, so that the search for a loop can be made to take it.
-            edges = self._moves.edges_of(start)[0]
-            instances = self._moves.instances.astype(np.uint32)
-            instances[edges[instances[edges] == step.instance]] = count
+            graph = self._moves.copy_from(np.flatnonzero(inside), budget)
+            edges = graph.edges_of(start)[0]
+            graph.instances[edges[graph.instances[edges] == step.instance]] = count
             asked = [replace(d, instances=d.instances | {count}) if step.instance in d.instances else d for d in asked]
             never = np.zeros(self._steps.count, np.uint8)
-            recurrence = Recurrence(replace(self._moves, instances=instances), never, frozenset([count]))
+            recurrence = Recurrence(graph, never, frozenset([count]))
             parts = recurrence.parts(asked, count + 1, inside, start, budget)
         (edges_of_loop,) = loops_of(parts, start, budget)[0].values()
         loop = [step] if is_idle else []
