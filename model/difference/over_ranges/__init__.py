@@ -3,7 +3,7 @@
 What a change does at one set is a collection of `model.difference.facts`, such as "reclaim_stops has healed". Two
 routes lead to them. `plain` reads them from a plain diff of that set. `symbolic` searches both specs with one set of
 binary decision diagrams, so that "healed" is ``violated_before & ~violated_now`` for all sets at once. It compares
-their `runs`, their `failures` and their most `calls`. A `Census` chooses between the two routes, compares them at a
+their `runs`, their `failures` and their costs. A `Census` chooses between the two routes, compares them at a
 few sets, and takes plainly the sets that the diagrams leave in doubt.
 `model.parameters.ranges.cover` says what a *box* is, and how it *opens*.
 

@@ -10,7 +10,6 @@ from typing import Final
 from model.difference.costs import shared_costs
 from model.difference.evidence import MostCalls
 from model.difference.facts import FAULT_OF, HIDDEN_DEADLOCK, Fact, Kind
-from model.difference.over_ranges.calls import CallCounter, Totals
 from model.difference.over_ranges.failures import in_doubt
 from model.difference.over_ranges.runs import AnyRun, Observed, RunSearch
 from model.difference.restating import former
@@ -22,6 +21,7 @@ from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.outcomes import Outcomes
 from model.parameters.ranges.program import OpenProgram
+from model.parameters.ranges.totals import CostCounter, Totals
 from model.results.verdict import Outcome
 
 type _Facts = Iterator[tuple[Fact, Sets]]
@@ -111,9 +111,9 @@ class _Paths:
         """Yield the totals of the costs, and the most calls that change, which needs ``differing`` runs."""
         named = shared_costs(self._old.opened.machine, self._new.opened.machine)
         among = self._sets if named else differing & self._sets
-        before, after = (CallCounter(side, among) for side in (self._before, self._after))
+        before, after = (CostCounter(side.opened, side.search.graph, among) for side in (self._old, self._new))
         for name in named:
-            for figures, sets in _paired(before.totals(self._old.opened, name), after.totals(self._new.opened, name)):
+            for figures, sets in _paired(before.totals(name), after.totals(name)):
                 yield Fact(Kind.TOTAL, (name, figures)), sets
                 if figures.increase:
                     yield from ((Fact(Kind.CALLS, (name, figures)), sets), (Fact(Kind.EFFECT), sets))

@@ -12,6 +12,7 @@ from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Set
 from typing import Final, NamedTuple
 
 from model.language import PropertyKind
+from model.lowering.amounts import counted_costs
 from model.lowering.validity import Undecided
 from model.parameters.budget import Budget
 from model.parameters.points import Point
@@ -26,7 +27,9 @@ from model.parameters.ranges.opening import Opened, open_or_narrow
 from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
 from model.parameters.ranges.symbolic import SymbolicSearch
+from model.parameters.ranges.totals import CostCounter
 from model.parameters.ranges.trivial import checking_nothing
+from model.results.costs import size_of
 from model.results.merging import bare_outcome
 from model.results.verdict import Outcome, Verdict
 
@@ -37,6 +40,15 @@ class Result(NamedTuple):
     name: str
     outcome: Outcome
 
+
+class Greatest(NamedTuple):
+    """The fact that the cost ``name`` has this greatest total in one run. It is infinite if there is no limit."""
+
+    name: str
+    total: float
+
+
+type SetFact = Result | Greatest
 
 ACCEPTED: Final = Result("", Outcome.HOLDS)
 
@@ -92,43 +104,50 @@ class OutcomeSurvey:
     def lengths(self, question: Question) -> Mapping[str, int] | None:
         return lengths_of(question, self._budget.deadline)
 
-    def facts_at(self, point: Point) -> Set[Result]:
+    def facts_at(self, point: Point) -> Set[SetFact]:
         budget, before = self._budget, self._budget.spent
         machine = build_set(self._question.build, self._question.given, point, budget)
         if isinstance(machine, Rejection):
             return set()
         limits = {"time_limit": budget.deadline.seconds, "time_spent": budget.deadline.spent}
-        verdict = search_set(functools.partial(self._explore, machine, **limits), point)
+        verdict = search_set(functools.partial(self._explore, machine, costs=True, **limits), point)
         if isinstance(verdict, Rejection):
             return set()
         charge(machine, verdict, budget)
         require_complete(verdict)
         self.costs.add(budget.spent - before, verdict.coverage.transitions)
-        return {ACCEPTED, *(Result(result.name, bare_outcome(result)) for result in verdict.properties)}
+        totals = (Greatest(name, size_of(total.most)) for name, total in verdict.costs.items())
+        return {ACCEPTED, *(Result(result.name, bare_outcome(result)) for result in verdict.properties), *totals}
 
     def open(self, box: Box, *, assuming: bool) -> Opened:
         question = self._question if assuming else self._question.without_assumption
         return open_or_narrow(question.build, box, self._budget, self._names)
 
-    def chart(self, box: Box, opening: Opened) -> Chart[Result]:
+    def chart(self, box: Box, opening: Opened) -> Chart[SetFact]:
         diagrams = Diagrams(opening.programs[0], box, self._budget, lambda: None)
         searched = [Outcomes(program, diagrams.shared_with(program), self._budget) for program in opening.programs]
-        facts: defaultdict[Result, Sets] = defaultdict(lambda: diagrams.circuit.false)
+        facts: defaultdict[SetFact, Sets] = defaultdict(lambda: diagrams.circuit.false)
         for outcomes in searched:
             facts[ACCEPTED] |= outcomes.sets
             for name, by_outcome in outcomes.of.items():
                 for outcome, sets in by_outcome.items():
                     facts[Result(name, outcome)] |= sets
+            if costs := counted_costs(outcomes.opened.machine):
+                counter = CostCounter(outcomes.opened, outcomes.search.graph, outcomes.sets)
+                for cost in costs:
+                    for total, sets in counter.totals(cost.name).items():
+                        facts[Greatest(cost.name, size_of(total))] |= sets
         doubtful = diagrams.circuit.some(outcomes.doubtful for outcomes in searched)
         return Chart(box, diagrams, inhabited(facts), doubtful)
 
-    def is_exact(self, fact: Result) -> bool:
-        return fact == ACCEPTED or fact.outcome is Outcome.VIOLATED
+    def is_exact(self, fact: SetFact) -> bool:
+        return isinstance(fact, Greatest) or fact == ACCEPTED or fact.outcome is Outcome.VIOLATED
 
-    def examples(self, chart: Chart[Result]) -> Iterable[Numbers]:
+    def examples(self, chart: Chart[SetFact]) -> Iterable[Numbers]:
         return ()
 
 
-def columns(facts: Set[Result]) -> dict[str, object]:
-    """The verdict of each property, for a row."""
-    return {name: outcome.value for name, outcome in sorted(facts - {ACCEPTED}, key=lambda fact: fact.name)}
+def columns(facts: Set[SetFact]) -> dict[str, object]:
+    """The verdict of each property, and then the total of each cost, for a row."""
+    ordered = sorted(facts - {ACCEPTED}, key=lambda fact: (isinstance(fact, Greatest), fact.name))
+    return {fact.name: fact.total if isinstance(fact, Greatest) else fact.outcome.value for fact in ordered}

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 import gangproof
 from model.language import Machine, Sort, SpecError, each, in_order, require, strong, sum_, then, weak, when
 from model.language.storage.digest import digest
+from model.results.costs import size_of
 
 
 class Job(Sort):
@@ -214,7 +215,11 @@ def test_ranges_have_the_totals_of_each_set():
     given = {"priority": (0, 1), "new_parameters": {"margin": 0}}
     found = gangproof.diff(preemption, size=(between(1, 3), between(1, 3)), quota=between(3, 5), **given)
     rows = {(row["size"], row["quota"]): row for row in found.rows()}
+    alone = gangproof.check(preemption, size=(between(1, 3), between(1, 3)), quota=between(3, 5), priority=(0, 1))
+    assert [row["pods"] for row in alone.rows()] == [row["pods_before"] for row in rows.values()]
     for size, quota in itertools.product([(1, 3), (3, 2), (2, 2)], [3, 4]):
         plain = gangproof.diff(preemption, size=size, quota=quota, **given).totals
         for name in ("pods", "times"):
-            assert (rows[size, quota][f"{name}_before"], rows[size, quota][f"{name}_after"]) == plain[name]
+            assert (rows[size, quota][f"{name}_before"], rows[size, quota][f"{name}_after"]) == tuple(
+                map(size_of, plain[name])
+            )

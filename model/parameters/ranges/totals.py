@@ -13,13 +13,13 @@ from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from model.difference.over_ranges.runs import Observed
 from model.lowering.amounts import amounts_of
 from model.parameters.ranges.circuit import Sets
-from model.parameters.ranges.graph import States
+from model.parameters.ranges.graph import StateGraph, States
 from model.parameters.ranges.program import OpenProgram
 from model.results.costs import size_of
 from model.results.node import Node
+from model.semantics import Semantics
 
 type Totals = dict[int | None, Sets]
 """The sets with each greatest total. None is for no limit."""
@@ -34,14 +34,15 @@ class _Step(NamedTuple):
     amount: int = 1
 
 
-class CallCounter:
-    """Counts in the runs of ``side`` at the sets ``among``. It numbers the states as they were found."""
+class CostCounter:
+    """Counts in the runs of ``graph``, which is that of ``opened``, at the sets ``among``."""
 
-    def __init__(self, side: Observed, among: Sets) -> None:
-        self._side: Final = side
-        self._graph: Final = side.graph
+    def __init__(self, opened: OpenProgram, graph: StateGraph, among: Sets) -> None:
+        self._opened: Final = opened
+        self._actions: Final = [instance.action.name for instance in Semantics(opened.machine).instances]
+        self._graph: Final = graph
         self._among: Final = among
-        reached = side.graph.within(side.graph.reached, lambda _: among)
+        reached = graph.within(graph.reached, lambda _: among)
         self._states: Final = list(reached)
         numbers = {state: number for number, state in enumerate(reached)}
         self._reached: Final = dict(enumerate(reached.values()))
@@ -49,19 +50,20 @@ class CallCounter:
         self._steps: Final[defaultdict[int, list[_Step]]] = defaultdict(list)
         """The steps of each instance."""
         for source, (state, sets) in enumerate(reached.items()):
-            side.graph.diagrams.count_step()
-            for step in side.graph.steps(state):
-                if (taking := sets & step.sets) != side.graph.none:
+            graph.diagrams.count_step()
+            for step in graph.steps(state):
+                if (taking := sets & step.sets) != graph.none:
                     self._steps[step.instance].append(_Step(source, numbers[step.other], taking))
                     self._add(self._successors[source], numbers[step.other], taking)
 
     def most_calls(self, action: str) -> Totals:
         """Divide the sets by the most calls of ``action``."""
-        own = [steps for instance, steps in self._steps.items() if self._side.calls[instance][0] == action]
+        own = [steps for instance, steps in self._steps.items() if self._actions[instance] == action]
         return self._totals(list(itertools.chain(*own)))
 
-    def totals(self, opened: OpenProgram, name: str) -> Totals:
+    def totals(self, name: str) -> Totals:
         """Divide the sets by the greatest total of a cost. With an index, that is the total of the worst element."""
+        opened = self._opened
         (cost,) = (cost for cost in opened.machine.costs if cost.name == name)
         worst: Totals = {0: self._among}
         for amounts in amounts_of(opened.program, opened.grounder, cost):
@@ -74,7 +76,7 @@ class CallCounter:
 
     def _additions(self, amounts: Mapping[int, Node]) -> Iterator[_Step]:
         """Yield each step with each amount that it adds at some of its sets."""
-        nodes = self._side.program.graph
+        nodes = self._opened.program.graph
         for instance, amount in amounts.items():
             for step in self._steps.get(instance, ()):
                 state = self._states[step.source]
