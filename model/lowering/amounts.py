@@ -44,7 +44,20 @@ def forgetful_action(machine: Machine, cost: VariableBase) -> str | None:
 
 def counted_costs(machine: Machine) -> list[VariableBase]:
     """Return the costs whose totals can be trusted."""
-    return [cost for cost in machine.costs if forgetful_action(machine, cost) is None]
+    trusted = (cost for cost in machine.costs if forgetful_action(machine, cost) is None)
+    return [cost for cost in trusted if not _is_left_over(machine, cost)]
+
+
+def _is_left_over(machine: Machine, cost: VariableBase) -> bool:
+    """Whether a variation has removed every action that added to ``cost``, and has new ones that may do their work."""
+    if any(adds_to(action, cost) for action in machine.actions):
+        return False
+    names = {action.name for action in machine.actions}
+    while isinstance(machine, Variation):
+        machine = machine.base
+        if any(adds_to(action, cost) for action in machine.actions):
+            return not names <= {action.name for action in machine.actions}
+    return False
 
 
 def amounts_of(program: Program, grounder: Grounder, cost: VariableBase) -> list[Amounts]:

@@ -77,6 +77,7 @@ def declare_launches(m: Machine, s: State) -> None:
     instance, failures = s.instance, s.failures
     demand = s.demand
     gone, supply = s.gone, s.supply
+    launched_instances = m.cost("launched_instances")
 
     @m.action
     def queue_instance(i: Instance) -> None:
@@ -107,6 +108,7 @@ def declare_launches(m: Machine, s: State) -> None:
         require(instance[i] == Status.REQUESTED)
         instance[i] = Status.ALLOCATED
         failures[i] = 0
+        launched_instances.add(1)
 
     if retries:
 

@@ -16,7 +16,7 @@ from gangproof.designs.diff.answer import healed_names, notes
 from gangproof.designs.diff.runs import healing
 from gangproof.output.document import Block, Bullets, Heading, Headline, Step, Steps
 from gangproof.output.text import counted
-from model.difference import Difference, PropertyChange
+from model.difference import Difference
 from model.difference.evidence import Parting
 from model.difference.facts import Fact, Kind, facts_of
 from model.difference.tally import Tally
@@ -95,7 +95,7 @@ def _items(found: Diffed, tally: Tally, sentences: dict[Kind, str]) -> Iterator[
             # With ranges, only the example of BETTER is certain.
             share = "" if kind is Kind.BETTER or not place else f" in {counts[name]:,} of {tally.sets:,} sets"
             where = f"{share}, for example {place}" if place else ""
-            claim = "" if name in described else _claim(example[name])
+            claim = "" if name in described else _claim(example, name)
             described.add(name)
             yield f"{name} {sentence}{where}." + (f" It says: {claim}" if claim else "")
     if Kind.BROKE in sentences:
@@ -112,8 +112,9 @@ def _is_told_elsewhere(tally: Tally, kind: Kind, name: str) -> bool:
     return kind is Kind.HEALED and tally.count(kind, name) == tally.count(Kind.EMPTIED, name)
 
 
-def _claim(change: PropertyChange) -> str:
-    return doc_summary(change.latest.doc) or BUILT_IN_CLAIMS.get(change.name, "")
+def _claim(part: Difference, name: str) -> str:
+    docs = (claim.doc for machine in reversed(part.machines) for claim in machine.properties if claim.name == name)
+    return doc_summary(next(docs, "")) or BUILT_IN_CLAIMS.get(name, "")
 
 
 # ---- the run

@@ -125,6 +125,7 @@ class State:
         self.pipelined = m.variable("pipelined", where, count, init=0)
         self.evicting = m.variable("evicting", where, count, init=0)
         self.piped = m.variable("piped", where, count, init=0)
+        self.evicted_pods = m.cost("evicted_pods")
 
     # ---- one job
 

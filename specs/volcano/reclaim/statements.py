@@ -154,6 +154,7 @@ def _ending(m: Machine, s: State, has_step: Callable[[Queue, Job, Node], Expr]) 
                 for i in Job:
                     s.running[p, i, n] -= s.evicting[p, i, n]
                     s.releasing[p, i, n] += s.evicting[p, i, n]
+                    s.evicted_pods.add(s.evicting[p, i, n])
         end_turn(q, j)
 
     @m.action

@@ -62,7 +62,7 @@ CHAPTERS: Final = (
     Chapter(
         "Variables and constants",
         "A domain is `bool`, an enum, or a `range` of integers.",
-        ("variable", "scalar", "constant", "mapping", "named_element", "initially"),
+        ("variable", "scalar", "constant", "mapping", "named_element", "initially", "cost"),
         Machine,
         "m.",
     ),
