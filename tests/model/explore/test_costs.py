@@ -223,3 +223,14 @@ def test_ranges_have_the_totals_of_each_set():
             assert (rows[size, quota][f"{name}_before"], rows[size, quota][f"{name}_after"]) == tuple(
                 map(size_of, plain[name])
             )
+
+
+def test_a_removed_action_is_a_gain_unless_a_new_one_may_take_its_place():
+    new = gangproof.vary(waiting).remove("cycle")
+    assert gangproof.diff(new).totals["cycles"] == (None, 0)
+
+    @new.action
+    def other_cycle():
+        new.state.level.next = 0
+
+    assert gangproof.diff(new).totals == {}
