@@ -158,7 +158,10 @@ def _refutation(setting: TriedSetting) -> Block:
     else:
         undecided = f"{setting.undecided:,} of {counted(setting.tried, 'workload')} are undecided"
         result = setting.remaining or undecided
-    return Labelled("Not safe" if setting.stopped else "Tried", one_line(f"{_changes(setting)}. Then {result}."))
+    changes = list(setting.changes[:_LISTED])
+    if more := len(setting.changes[_LISTED:]):
+        changes.append(f"make {counted(more, 'more change')}")
+    return Labelled("Not safe" if setting.stopped else "Tried", one_line(f"{', and '.join(changes)}. Then {result}."))
 
 
 def _refusal_blocks(draws: Draws) -> Iterator[Block]:

@@ -87,7 +87,7 @@ class _Test:
         draws = self._draws(tally)
         smallest = None
         if tally.worst:
-            with time_share(1 / 2):
+            with time_share(1 / 3):
                 workload = Shrinker(self._judge, self._drawer, tally.worst, tally.witnesses[tally.worst]).smallest()
             smallest = self._judge.judgement(workload)
             draws = replace(draws, breaking=self._breaking(tally.worst, workload))

@@ -178,7 +178,10 @@ class Drawer:
             yield from self._with_priorities(pool, neighbour)
         # Each is just above its part, if the two divide the nodes by weight.
         weights = pool.allowance.weight + neighbour.allowance.weight
-        yield tuple(self.at_limit(own, own.maximum * own.allowance.weight // weights + 1) for own in (pool, neighbour))
+        parts = [(own, own.maximum * own.allowance.weight // weights + 1) for own in (pool, neighbour)]
+        yield tuple(self.at_limit(own, amount) for own, amount in parts)
+        # Volcano's overcommit plugin enqueues both only if they exceed the nodes by little, which takes smaller pods.
+        yield tuple(self._closest_to(own, amount) for own, amount in parts)
         # Small pods on every node leave no node whole, although the quotas fit.
         spread = self._gang(pool, smallest_pod, min(len(pool.free), self._most(pool, smallest_pod)))
         rest = sum(room.amount(smallest_pod.resource) for room in neighbour.free) - spread.size
@@ -228,6 +231,12 @@ class Drawer:
             if count > 1:
                 break
         return self._gang(pool, pod, count)
+
+    def _closest_to(self, pool: Pool, amount: int) -> DrawnGang:
+        """Return the smallest gang of at least ``amount``, or else the largest gang."""
+        gangs = (self._gang(pool, pod, -(-amount // pod.size)) for pod in pool.pods)
+        fitting = [gang for gang in gangs if gang.count <= self._most(pool, gang.pod)]
+        return min(fitting, key=lambda gang: gang.size, default=self.at_limit(pool))
 
     def _random_workload(self) -> Workload:
         """Half are coarse: three gangs of the largest pods, at a share or a limit. Rings of preemptions need those."""

@@ -57,7 +57,8 @@ class OrdinaryWork:
         stopped = [self._work[position] for position in self._starts if position not in starts]
         beside = " beside a service" if any(self._work[position].is_service for position in starts) else ""
         names = [self._drawer.in_words(gang) for gang in self._drawer.largest_gangs if judge.obstacle(gang)]
-        names += [self._drawer.in_words(gang) + beside for gang in sorted(stopped, key=lambda gang: gang.is_service)]
+        names += [self._drawer.in_words(gang) + beside for gang in stopped if not gang.is_service]
+        names += [self._drawer.in_words(gang) for gang in stopped if gang.is_service]
         if own is None:
             return Effect(stopped=tuple(names), waits=_waits(self._starts, starts, is_own_work=False))
         own_starts = _Play(own).all_at_once()

@@ -157,17 +157,20 @@ class SettingsTrials:
                     waiting += self._extensions(candidate, judge, tally.worst, witness)
 
     def _with_less_doubt(self, trial: _Trial) -> _Trial | None:
-        """A setting may need a second one before its draws are decided, as Kueue's Topology needs a common cohort."""
+        """Return the trial of the candidate with its second setting, if that one is safe and decides more draws."""
         if trial.tally.witnesses or not trial.undecided:
             return None
         workload = next(workload for workload in trial.tally.tried if workload in trial.undecided)
-        more = tuple(self._remedies(_scope_of(trial.judge, workload)).against_doubt())
-        extended = (
-            self._whole_trial(replace(trial.candidate, changes=(*trial.candidate.changes, *more))) if more else None
-        )
-        if extended and extended.is_safe and not extended.tally.witnesses:
-            return extended if len(extended.undecided) < len(trial.undecided) else None
+        candidate = self._against_doubt(trial.candidate, trial.judge, workload)
+        other = self._whole_trial(candidate) if candidate else None
+        if other and other.is_safe and not other.tally.witnesses and len(other.undecided) < len(trial.undecided):
+            return other
         return None
+
+    def _against_doubt(self, candidate: _Candidate, judge: Judge, undecided: Workload) -> _Candidate | None:
+        """A setting may need a second one before its draws are decided, as Kueue's Topology needs a common cohort."""
+        more = tuple(self._remedies(_scope_of(judge, undecided)).against_doubt())
+        return replace(candidate, changes=(*candidate.changes, *more)) if more else None
 
     def _whole_trial(self, candidate: _Candidate) -> _Trial | None:
         if (judge := self._judge_after(candidate)) is None:
@@ -209,6 +212,8 @@ class SettingsTrials:
                     yield candidate, judge, of_witnesses
                 else:
                     postponed.append((candidate, judge, of_witnesses))
+                    if extended := self._against_doubt(candidate, judge, candidate.witnesses[-1]):
+                        waiting.appendleft(extended)
             if not postponed:
                 self._gave_up = any(frozenset(candidate.texts) not in seen for candidate in waiting)
                 return

@@ -95,6 +95,16 @@ def test_an_urgent_pod_cuts_a_gang_on_many_nodes_although_a_full_queue_enqueues_
     assert any(Flaw.BELOW_MINIMUM in judge.judgement(workload).flaws for workload in first_workloads(judge, 6))
 
 
+def test_gangs_just_above_their_shares_starve_although_overcommit_limits_the_enqueued(tmp_path):
+    """10 and 28 cores are above the shares of 8 and 24, and together within 1.2 times the nodes."""
+    queues = made.volcano("gang", "overcommit", "proportion", speech={"weight": 1}, vision={"weight": 3})
+    nodes = made.nodes(4)
+    for node in nodes:
+        node["status"]["allocatable"]["cpu"] = "8"
+    judge = judge_of(tmp_path, [*queues, *nodes])
+    assert any(Flaw.NEVER_STARTS in judge.judgement(workload).flaws for workload in first_workloads(judge, 8))
+
+
 @pytest.mark.parametrize(
     ("name", "flaw", "seconds"),
     [("yunikorn parent", Flaw.DEADLOCK_UNTIL_TIMEOUT, 900), ("no gang plugin", Flaw.DEADLOCK, None)],
