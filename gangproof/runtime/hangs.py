@@ -50,6 +50,11 @@ class Hangs:
         self._messages.append(message)
 
     @property
+    def have_occurred(self) -> bool:
+        """Whether there was any."""
+        return bool(self._messages)
+
+    @property
     def are_frequent(self) -> bool:
         """Whether they are too many to blame the machine."""
         return len(self._messages) >= _HANGS_BY_CHANCE

@@ -82,6 +82,10 @@ class Tracker:
         self.layout: Final = self._program.layout
         self._native: Final = Native(self._program)
         self._stepper: Final = Stepper(self._program, self._native)
+        self.cell_bits: Final = [
+            (cell, field.mask << (_WORD_BITS * field.word))
+            for cell, field in zip(self.semantics.cells, self.layout.fields, strict=True)
+        ]
         self.masks: Final = self._cell_masks(machine)
         """The bits of each cell in a packed state, by the cell's name in traces."""
 
@@ -245,11 +249,7 @@ class Tracker:
 
     def _cell_masks(self, machine: Machine) -> dict[str, int]:
         """A trace shows the variables of a set or a channel as one view, which gets the bits of them all."""
-        cells = self.semantics.cells
-        bits = [
-            (cell, field.mask << (_WORD_BITS * field.word))
-            for cell, field in zip(cells, self.layout.fields, strict=True)
-        ]
+        cells, bits = self.semantics.cells, self.cell_bits
         in_views = {variable.name for view in machine.views for variable in view.variables}
         masks = {machine.show_cell(cell): mask for cell, mask in bits if cell.variable.name not in in_views}
         # A view tells its names only by showing a state, and any state will do.

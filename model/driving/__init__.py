@@ -11,8 +11,9 @@ answers with its own, such as ``allocate(app1, node2)``. A run fails as soon as 
 - `shrinking` shortens a failing run, `failures` has `model.conform` explain it, and `replaying` sends it again later.
 
 A test without a failure covers only what it has exercised. `declined` finds the inputs that the driver never applied,
-and `untaken` says why an action was left out. It is no pass if `progress` finds that the scheduler stopped short of
-one of the spec's `goals`. `endings` tells the end of a workload from a step that the scheduler owes.
+`company` finds how many gangs it has had at once, and `untaken` says why an action was left out. It is no pass if
+`progress` finds that the scheduler stopped short of one of the spec's `goals`. `endings` tells the end of a workload
+from a step that the scheduler owes.
 
 `playing` asks whether the code has the flaw of a counterexample. `following` leads it along that run, `flaws`
 recognises the violation, and `unshown` decides whether the driver has reported enough to blame the code.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 
+from model.driving.company import Arrivals
 from model.driving.declined import Acceptance
 from model.driving.runs import Exchange, Run
 
@@ -22,6 +23,7 @@ class Counts:
     observations: int = 0
     covered: Counter[str] = field(default_factory=Counter)
     acceptance: Acceptance = field(default_factory=Acceptance)
+    arrivals: Arrivals = field(default_factory=Arrivals)
     replies: set[ReplyKind] = field(default_factory=set)
     has_urgent: bool = False
     outgrown: int = 0
@@ -50,6 +52,7 @@ class Counts:
         self.observations += other.observations
         self.covered.update(other.covered)
         self.acceptance.include(other.acceptance)
+        self.arrivals.include(other.arrivals)
         self.replies |= other.replies
         self.has_urgent |= other.has_urgent
         self.outgrown += other.outgrown

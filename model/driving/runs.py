@@ -61,6 +61,14 @@ class Rest(NamedTuple):
     """The names of the inputs and events that were sent there, and changed nothing."""
 
 
+class Attempt(NamedTuple):
+    """An action of the environment that was offered to the driver, and the ``candidates`` at that time."""
+
+    call: Call
+    candidates: Candidates
+    is_applied: bool
+
+
 @dataclass
 class Evidence:
     """What a run has exercised. A test without a failure is a pass only if its runs have exercised enough."""
@@ -68,6 +76,7 @@ class Evidence:
     covered: Counter[str] = field(default_factory=Counter)
     """How often each action was taken."""
     acceptance: Acceptance = field(default_factory=Acceptance)
+    attempts: list[Attempt] = field(default_factory=list)
     observations: int = 0
     """How often the driver reported cells of the state after an input."""
     has_urgent: bool = False
@@ -236,6 +245,8 @@ class Run:
         before = self.candidates
         self.exchanges.append(Exchange(call))  # first, so that the run has the input if the scheduler crashes
         reply = self._driver.perform(call)
+        if is_action:
+            self.evidence.attempts.append(Attempt(call, before, is_applied=not reply.declined))
         if reply.declined:
             self.exchanges.pop()
             self.offers.remove(call)

@@ -12,6 +12,7 @@ from typing import Final
 
 from gangproof.runtime.hangs import REPEATS, Hangs
 from model.conform.candidates import BudgetSpent
+from model.driving.company import Company
 from model.driving.counts import Counts
 from model.driving.flaws import Flaw
 from model.driving.generation import Generator
@@ -59,6 +60,10 @@ class Search:
         return Progress(self.words, self.counts)
 
     @functools.cached_property
+    def _company(self) -> Company:
+        return Company(self.words)
+
+    @functools.cached_property
     def _generator(self) -> Generator:
         return Generator(self.words, self.counts, self.seed, steers=self.steers)
 
@@ -93,16 +98,19 @@ class Search:
     def count(self, run: Run) -> None:
         """Add a run that has ended to the totals."""
         self.counts.add(run)
+        self.counts.arrivals.include(self._company.arrivals(run))
         self.show_progress(len(run.exchanges))
 
     def play(self, seed: int, choose: Callable[[Run], Iterable[Call]], *, is_fresh: bool) -> Run:
-        """Send those of the inputs that are possible when their turn comes. A hang fails it only if it shows again."""
+        """Send those of the inputs that are possible when their turn comes.
+
+        The first hang of a test may be due to load. From then on the connection waits longer, so only a later hang is
+        a failure.
+        """
         run = self._play_once(seed, choose, is_fresh=is_fresh)
-        if run.kind is not Kind.TIMEOUT:
+        if run.kind is not Kind.TIMEOUT or self.hangs.have_occurred:
             return run
         self.hangs.add(run.detail)
-        if self.hangs.are_frequent:
-            return run
         inputs = run.inputs
         unhurried = replace(self, check_time=lambda: None)  # a real hang may have used up the time limit
         for _ in range(REPEATS):

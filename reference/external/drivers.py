@@ -50,6 +50,8 @@ class Reply(msgspec.Struct, forbid_unknown_fields=True):
     unobserved: tuple[str, ...] | None = None
     error: str | None = None
     """Why a program cannot run this test. It is bad input, whereas an exit is a crash of the scheduler."""
+    kept_errors: dict[str, bool] = {}
+    """Added by us for a driver in Python: the errors in futures that it has kept, and whether each was ever read."""
 
 
 class Signature(NamedTuple):
@@ -62,11 +64,14 @@ class Signature(NamedTuple):
 class Connection(Protocol):
     """Runs one scheduler after another. Calls raise PolicyError for a crash or a hang, and InputError for misuse."""
 
-    def start(self, seed: int) -> Reply:
-        """Begin a run with a new scheduler."""
+    seconds: float
+    """The timeout of a call."""
 
-    def perform(self, call: Call) -> Reply:
-        """Apply one input."""
+    def start(self, seed: int, seconds: float) -> Reply:
+        """Begin a run with a new scheduler, within ``seconds``."""
+
+    def perform(self, call: Call, seconds: float) -> Reply:
+        """Apply one input, within ``seconds``."""
 
     def signature(self) -> Signature:
         """Return which parameters of the spec the driver receives."""
@@ -122,7 +127,7 @@ class _Local:
     ) -> None:
         self._innocent = innocent
         self._threads: ThreadWatch | None = None
-        self._name, self._seconds, self._make = name, seconds, make
+        self._name, self.seconds, self._make = name, seconds, make
         self._parameters, self._options = parameters, options
         wanted = parameters_of(make)
         receives_all = any(each.kind is each.VAR_KEYWORD for each in wanted.values())
@@ -143,9 +148,10 @@ class _Local:
         self._driver: Any = None
         self._is_first_run = True
 
-    def start(self, seed: int) -> Reply:
+    def start(self, seed: int, seconds: float) -> Reply:
         def create() -> dict[str, object]:
             random.seed(seed)
+            self._discard_driver()
             lists = {key: list(value) for key, value in self._arguments.items() if type(value) is list}
             try:
                 self._driver = self._make(**self._arguments | lists)  # a scheduler may change the lists that it gets
@@ -160,14 +166,14 @@ class _Local:
                 self._refuse_misnamed_member()
             return self._members("inputs", "unobserved")
 
-        return self._reply(create)
+        return self._reply(create, seconds)
 
-    def perform(self, call: Call) -> Reply:
+    def perform(self, call: Call, seconds: float) -> Reply:
         def apply() -> dict[str, object]:
             steps = self._driver.perform(*call)
             return {"declined": True} if steps is NotImplemented else {"steps": _plain(steps)}
 
-        return self._reply(apply)
+        return self._reply(apply, seconds)
 
     def _refuse_misnamed_member(self) -> None:
         misnamed = misnamed_member(self._driver)
@@ -186,16 +192,17 @@ class _Local:
         found = {name: getattr(driver, name) for name in names if hasattr(type(driver), name) or hasattr(driver, name)}
         return {name: _plain(each() if callable(each) else each) for name, each in found.items()}
 
-    def _reply(self, call: Callable[[], dict[str, object]]) -> Reply:
+    def _reply(self, call: Callable[[], dict[str, object]], seconds: float) -> Reply:
         threads = self._threads = self._threads or ThreadWatch(self._innocent)
 
         def collect() -> dict[str, object]:
             with threads.owning():
                 fields = call() | self._members("observed", "urgent", "events")
+            fields["kept_errors"] = threads.futures.errors()
             threads.raise_if_crashed()
             return fields
 
-        fields = call_user_code(self._name, collect, self._seconds, _HINT, kind="driver")
+        fields = call_user_code(self._name, collect, seconds, _HINT, kind="driver")
         # A plain `observed = None` switches it off. A method or a property that gives None is a mistake.
         if fields.get("observed", {}) is None and inspect.getattr_static(self._driver, "observed", None) is not None:
             where = f"the driver {self._name}: observed"
@@ -216,10 +223,15 @@ class _Local:
 
     def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
         parameters = parameters or self._parameters
-        return _Local(self._name, parameters, self._options, self._seconds, self._make, self._innocent)
+        return _Local(self._name, parameters, self._options, self.seconds, self._make, self._innocent)
+
+    def _discard_driver(self) -> None:
+        if self._threads is not None:
+            self._threads.futures.release()
+        self._driver = None
 
     def close(self) -> None:
-        self._driver = None
+        self._discard_driver()
         if self._threads is not None:
             self._threads.close()
             self._threads = None
@@ -259,29 +271,29 @@ class _InFile:
         hosted: Hosted,
     ) -> None:
         self._name, self._parameters, self._options = name, parameters, options
-        self._seconds, self._hosted = seconds, hosted
+        self.seconds, self._hosted = seconds, hosted
         self._create = partial(_Local, name, portable(parameters), portable(options), seconds)
         self._remote: Remote[_Local] = hosted.create(name, self._create)
 
-    def start(self, seed: int) -> Reply:
-        return self._call("start", seed)
+    def start(self, seed: int, seconds: float) -> Reply:
+        return self._call("start", seed, seconds)
 
-    def perform(self, call: Call) -> Reply:
-        return self._call("perform", call)
+    def perform(self, call: Call, seconds: float) -> Reply:
+        return self._call("perform", call, seconds)
 
-    def _call(self, method: str, argument: object) -> Reply:
+    def _call(self, method: str, argument: object, seconds: float) -> Reply:
         try:
-            reply: Reply = self._remote.call(operator.methodcaller(method, argument), self._seconds, _HINT)
+            reply: Reply = self._remote.call(operator.methodcaller(method, argument, seconds), seconds, _HINT)
         except PolicyError:
             self._remote = self._hosted.create(self._name, self._create)  # its process may have ended
             raise
         return reply
 
     def signature(self) -> Signature:
-        return self._remote.call(_Local.signature, self._seconds)
+        return self._remote.call(_Local.signature, self.seconds)
 
     def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
-        return _InFile(self._name, parameters or self._parameters, self._options, self._seconds, self._hosted.fresh())
+        return _InFile(self._name, parameters or self._parameters, self._options, self.seconds, self._hosted.fresh())
 
     def close(self) -> None:
         self._hosted.file.close()
@@ -297,26 +309,26 @@ class _Piped:
         program: Program,
     ) -> None:
         self._name, self._parameters, self._options = name, parameters, options
-        self._seconds, self._program = seconds, program
+        self.seconds, self._program = seconds, program
         self._process: Process | None = None
 
-    def start(self, seed: int) -> Reply:
-        return self._ask({"start": _plain(self._parameters), "seed": seed})
+    def start(self, seed: int, seconds: float) -> Reply:
+        return self._ask({"start": _plain(self._parameters), "seed": seed}, seconds)
 
-    def perform(self, call: Call) -> Reply:
-        return self._ask({"action": call[0], "arguments": call[1:]})
+    def perform(self, call: Call, seconds: float) -> Reply:
+        return self._ask({"action": call[0], "arguments": call[1:]}, seconds)
 
-    def _ask(self, message: object) -> Reply:
+    def _ask(self, message: object, seconds: float) -> Reply:
         self._process = self._process or Process(self._program, self._options)
         try:
-            line = self._process.ask(message, self._seconds)
+            line = self._process.ask(message, seconds)
         except BadOutput as error:
             self.close()
             raise PolicyError(f"the driver {self._name} {error}") from None
         except TimeoutError:
             self.close()
             hint = f"{_HINT}; flush standard output after each line"
-            raise PolicyTimeout(f"the driver {self._name} did not answer in {self._seconds:g} s{hint}") from None
+            raise PolicyTimeout(f"the driver {self._name} did not answer in {seconds:g} s{hint}") from None
         try:
             reply = msgspec.json.decode(line.removeprefix(b"\xef\xbb\xbf"), type=Reply)
         except (ValueError, RecursionError, msgspec.DecodeError) as error:
@@ -331,7 +343,7 @@ class _Piped:
         return Signature(frozenset(), receives_all=True)
 
     def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
-        return _Piped(self._name, parameters or self._parameters, self._options, self._seconds, self._program)
+        return _Piped(self._name, parameters or self._parameters, self._options, self.seconds, self._program)
 
     def close(self) -> None:
         if self._process:

@@ -1,4 +1,4 @@
-"""Notices an exception that ends a thread, an asyncio task or a callback of a scheduler under test.
+"""Notices an exception that ends a thread, a task, a future or a callback of a scheduler under test.
 
 Python prints such an exception and goes on. A scheduler whose worker has died may then do nothing, which many specs
 allow, so its test would pass. A `ThreadWatch` keeps the exception for the caller:
@@ -9,9 +9,8 @@ allow, so its test would pass. A `ThreadWatch` keeps the exception for the calle
     watch.raise_if_crashed()       # raises that ZeroDivisionError, with its own traceback
     watch.close()
 
-It sees only what Python itself reports as unhandled, so an exception that the scheduler reads is no crash. asyncio
-reports that of a task when the task is freed, which may be in a later run, or after the test. `concurrent.futures`
-reports that of a callback, but never that of a future.
+An exception that the scheduler reads is no crash. That of a task or a future is therefore known to be one only when
+the task or the future is freed. `futures` follows them until then.
 """
 
 from __future__ import annotations
@@ -23,10 +22,11 @@ import sys
 import threading
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from types import FrameType, TracebackType
+from types import FrameType
 from typing import Any, Final
 
-_STARTERS: Final = ("threading", "asyncio.events", "concurrent.futures._base")
+from reference.external.futures import Futures, from_the_target, is_crash
+
 _LOGGERS: Final = (logging.getLogger("asyncio"), logging.getLogger("concurrent.futures"))
 _UNHANDLED: Final = re.compile(r"\w+ exception was never retrieved|exception (in|calling) callback|unhandled exception")
 """How their reports of a crash begin. Others, such as that of a lost connection, need not be the scheduler's fault."""
@@ -45,6 +45,7 @@ class ThreadWatch:
         threading.excepthook = self._note_crash
         for logger in _LOGGERS:
             logger.filters.insert(0, self._note_report)  # as with the hook, the latest watch is asked first
+        self.futures: Final = Futures(self._is_watched_call, self._note_error)
 
     @contextmanager
     def owning(self) -> Iterator[None]:
@@ -61,30 +62,37 @@ class ThreadWatch:
     def close(self) -> None:
         """Leave further exceptions to the earlier hook, and to the log."""
         self._is_open = False
+        self.futures.close()
         if threading.excepthook == self._note_crash:  # otherwise a later hook still passes exceptions on to this one
             threading.excepthook = self._earlier_hook
         for logger in _LOGGERS:
             logger.removeFilter(self._note_report)
 
+    def _note_error(self, error: BaseException) -> None:
+        self._errors.append(from_the_target(error))
+
+    def _is_watched_call(self) -> bool:
+        """Whether the code that runs now is the watched scheduler's."""
+        if owner := _OWNER.get(None):
+            return owner is self
+        return threading.current_thread() not in self._innocent
+
     def _note_crash(self, crash: threading.ExceptHookArgs) -> None:
         error = crash.exc_value
         is_watched = self._is_open and crash.thread not in self._innocent
         if is_watched and error is not None and not isinstance(error, SystemExit):  # `sys.exit` ends a thread quietly
-            self._errors.append(error.with_traceback(_from_the_target(crash.exc_traceback)))
+            self._note_error(error.with_traceback(crash.exc_traceback))
         else:
             self._earlier_hook(crash)
 
     def _note_report(self, record: logging.LogRecord) -> bool:
         """Keep the exception of a crash. Return whether the record is to be logged instead."""
         error = record.exc_info[1] if record.exc_info else None
-        # asyncio and concurrent.futures each have a CancelledError, and only the latter's is an Exception.
-        if not isinstance(error, Exception) or type(error).__name__ == "CancelledError":
-            return True
-        if error.__traceback__ is None:  # it was never raised, but is the result of a future, such as a refusal
+        if error is None or not is_crash(error):
             return True
         if not (_UNHANDLED.match(str(record.msg).lower()) and self._is_responsible()):
             return True
-        self._errors.append(error.with_traceback(_from_the_target(error.__traceback__)))
+        self._note_error(error)
         return False
 
     def _is_responsible(self) -> bool:
@@ -111,10 +119,3 @@ def _asyncio_report() -> tuple[Any, Any] | None:
             return frame.f_locals["self"], context.get("task") or context.get("future") or context.get("handle")
         frame = frame.f_back
     return None
-
-
-def _from_the_target(traceback: TracebackType | None) -> TracebackType | None:
-    """Drop the frames of Python that start a thread or a callback, so that a message names a line of the scheduler."""
-    while traceback is not None and traceback.tb_frame.f_globals.get("__name__") in _STARTERS:
-        traceback = traceback.tb_next
-    return traceback

@@ -167,11 +167,14 @@ class _Test:
                 self._test_scopes(scopes, share)
         except BudgetSpent as spent:
             self._update(reason=str(spent))
-        everywhere = self._subject.counts.acceptance
+        counts = self._subject.counts
+        everywhere = counts.acceptance
         declined = [kind for kind in first.counts.acceptance.never_applied() if not everywhere.has_applied(kind)]
+        limits = [limit for limit in counts.arrivals.limits() if limit.is_exceeded_in(first.words.machine)]
+        limits = [limit for limit in limits if all(kind[0] != limit.action for kind in declined)]  # say it once
         self._update(
-            declined=tuple(map(kind_text, declined)),
-            has_untested_input=any(kind[0] in first.words.inputs for kind in declined),
+            declined=(*map(kind_text, declined), *(limit.declined for limit in limits)),
+            has_untested_input=bool(limits) or any(kind[0] in first.words.inputs for kind in declined),
         )
 
     def replay(self, saved: Saved) -> None:
@@ -227,7 +230,7 @@ class _Test:
             declined = counts.acceptance.declined_actions
             self._update(untaken=reasons(result.machine, never, declined, counts.inputs, self._subject.is_late))
         if self._has_passed:
-            self._update(reason=self._subject.hangs.doubt)
+            self._update(reason=self._subject.incidents.doubt)
         if self._has_passed and first_doubt(result.machine.warnings) is not None:
             self._update(reason="the spec has a likely slip, and so may allow too much")
         return replace(
@@ -275,7 +278,7 @@ class _Test:
         try:
             found = drawing.test(shares)
         finally:
-            self._update(draws=drawing.summary)
+            self._update(draws=drawing.summary())
         if found:
             self._move_to(found.machine, found.unchecked)
             self._update(failure=found.failure)

@@ -1,44 +1,84 @@
 """Connects the engine in `model.driving` to a user's driver.
 
 `reference.external` starts and guards a driver as it does a user's policy, and raises a policy's errors. Neither of
-those two packages imports the other, so this module turns the errors into the engine's.
+those two packages imports the other, so this module turns the errors into the engine's. It also keeps the `Incidents`
+of a test, which are no failure of any run, but rule out a pass.
 """
 
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import partial
 from typing import Final
 
+from gangproof.runtime.hangs import Hangs
 from model.driving.protocol import Call, Crash, Hang, Misfit, Reply
 from reference.errors import InputError
 from reference.external import drivers
 from reference.external.errors import PolicyError, PolicyTimeout
 
+_PATIENCE: Final = 4
+"""After a late reply, a call may take so many times as long. Load can delay a call twice, but hardly by that much."""
+
+
+@dataclass
+class Incidents:
+    """What has happened in all connections of one test."""
+
+    hangs: Hangs = field(default_factory=Hangs)
+    kept_errors: dict[str, bool] = field(default_factory=dict)
+    """The errors in tasks and futures that the scheduler has kept, and whether it has ever read each."""
+
+    @property
+    def doubt(self) -> str:
+        """Why a test without a failure is no pass, or ""."""
+        for error, was_read in self.kept_errors.items():
+            if not was_read:
+                return f"a task or a future failed with {error}, and the scheduler kept it but never read its result"
+        return self.hangs.doubt
+
 
 def connect(
-    driver: str | Callable[..., object], parameters: Mapping[str, object], options: Mapping[str, object]
+    driver: str | Callable[..., object],
+    parameters: Mapping[str, object],
+    options: Mapping[str, object],
+    incidents: Incidents | None = None,
 ) -> DriverConnection:
     """Return a connection that gives each scheduler the spec's ``parameters``, and ``options``. Raises Misfit."""
     with _engine_errors():
-        return DriverConnection(drivers.connect(driver, parameters, options))
+        return DriverConnection(drivers.connect(driver, parameters, options), incidents or Incidents())
 
 
 class DriverConnection:
     """A `model.driving.protocol.Connection`, which can also start its driver with other parameters."""
 
-    def __init__(self, guarded: drivers.Connection) -> None:
+    def __init__(self, guarded: drivers.Connection, incidents: Incidents) -> None:
         self._guarded: Final = guarded
+        self._incidents: Final = incidents
 
     def start(self, seed: int) -> Reply:
         """Begin a run with a new scheduler."""
-        with _engine_errors():
-            return self._guarded.start(seed)
+        return self._ask(partial(self._guarded.start, seed))
 
     def perform(self, call: Call) -> Reply:
         """Apply one input."""
+        return self._ask(partial(self._guarded.perform, call))
+
+    def _ask(self, within: Callable[[float], drivers.Reply]) -> Reply:
+        hangs, timeout = self._incidents.hangs, self._guarded.seconds
+        is_patient = hangs.have_occurred
+        started = time.monotonic()
         with _engine_errors():
-            return self._guarded.perform(call)
+            reply = within(_PATIENCE * timeout if is_patient else timeout)
+        if is_patient and time.monotonic() - started > timeout:
+            hangs.add(f"the driver did not answer in {timeout:g} s")
+        known = self._incidents.kept_errors
+        for error, was_read in reply.kept_errors.items():
+            known[error] = was_read or known.get(error, False)
+        return reply
 
     def signature(self) -> drivers.Signature:
         """Return which parameters of the spec the driver receives."""
@@ -48,7 +88,7 @@ class DriverConnection:
     def fresh(self, parameters: Mapping[str, object] | None = None) -> DriverConnection:
         """Return a connection to a new process if the driver has its own, with these or the same ``parameters``."""
         with _engine_errors():
-            return DriverConnection(self._guarded.fresh(parameters))
+            return DriverConnection(self._guarded.fresh(parameters), self._incidents)
 
     def close(self) -> None:
         """End the process."""

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from gangproof.runtime.arguments import value_text
+from model.driving.company import Limit
 from model.driving.declined import kind_text
 from model.driving.search import Search
 from model.language import Machine
@@ -27,9 +28,14 @@ class PassedSets:
     def __init__(self, first: Search, given: Point) -> None:
         self._first = first
         self._given = given
-        self.points: list[Point] = []
+        self._passed: list[tuple[Point, Machine]] = []
         self.skipped: list[str] = []
         """Why each skipped set was skipped."""
+
+    @property
+    def points(self) -> list[Point]:
+        """The sets that the answer may claim."""
+        return [point for point, _ in self._passed]
 
     def add(self, point: Point, search: Search) -> bool:
         """Record a set at which no run of ``search`` has failed, and return whether it has passed."""
@@ -39,8 +45,17 @@ class PassedSets:
             return False
         has_compared_something = bool(search.counts.steps or search.counts.observations)
         if has_compared_something:
-            self.points.append(point)
+            self._passed.append((point, search.words.machine))
         return has_compared_something
+
+    def withdraw_beyond(self, limit: Limit) -> None:
+        """Skip the sets with more elements than the driver takes at once. One set has too few runs to show that."""
+        passed, self._passed = self._passed, []
+        for point, machine in passed:
+            if limit.is_exceeded_in(machine):
+                self.skip(machine, f"the driver declined every {limit.declined}")
+            else:
+                self._passed.append((point, machine))
 
     def skip(self, machine: Machine, cause: str) -> None:
         """Record that the set for which ``machine`` was built does not count."""

@@ -6,10 +6,9 @@ import sys
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import closing, contextmanager
 
-from gangproof.designs.drivers.connecting import connect
+from gangproof.designs.drivers.connecting import Incidents, connect
 from gangproof.designs.drivers.reference import REFERENCE, reference_driver, supported_parameters
 from gangproof.runtime.deadline import Deadline
-from gangproof.runtime.hangs import Hangs
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
 from model.driving.counts import Counts
@@ -22,7 +21,7 @@ from reference.external.drivers import Signature, name_of
 
 
 class TimeIsUp(BudgetSpent):
-    """The time limit ends the whole test. Another budget only ends the search at one set."""
+    """The time limit ends the whole test, as do late replies. Another budget only ends the search at one set."""
 
 
 class Subject:
@@ -48,13 +47,13 @@ class Subject:
         self.deadline = deadline
         self.sought = ""
         """If it is set, each search looks only for the flaw of this property."""
-        self.hangs = Hangs()
+        self.incidents = Incidents()
         self._options = options
         self._ignored = ignored
         self._progress = progress
         self._stderr = sys.stderr
         self._connection = connect(
-            reference_driver(machine) if self.is_reference else driver, machine.parameters, options
+            reference_driver(machine) if self.is_reference else driver, machine.parameters, options, self.incidents
         )
         self._sent = 0
         self._counts: list[Counts] = []
@@ -103,12 +102,13 @@ class Subject:
                 self._check_time,
                 show_progress=lambda _: None,
                 flaw=search.flaw,
+                hangs=search.hangs,
                 is_isolated=search.is_isolated,
             )
 
     def _connect(self, machine: Machine) -> Connection:
         if self.is_reference:
-            return connect(reference_driver(machine), machine.parameters, self._options)
+            return connect(reference_driver(machine), machine.parameters, self._options, self.incidents)
         return self._connection.fresh(machine.parameters)
 
     def _start(self, connection: Connection) -> Reply:
@@ -116,7 +116,7 @@ class Subject:
         try:
             return connection.start(0)
         except Hang as hang:
-            self.hangs.add(str(hang))
+            self.incidents.hangs.add(str(hang))
         return connection.start(0)
 
     def _reply_to_start(self, connection: Connection) -> Reply:
@@ -131,7 +131,8 @@ class Subject:
         return Vocabulary(machine, self.name, first, {*self._ignored, *unchecked})
 
     def _search(self, words: Vocabulary, connection: Connection) -> Search:
-        search = Search(words, connection, self.seed, self._check_time, self._show_progress, hangs=self.hangs)
+        hangs = self.incidents.hangs
+        search = Search(words, connection, self.seed, self._check_time, self._show_progress, hangs=hangs)
         search.flaw = Flaw(words, self.sought) if self.sought else None
         self._counts.append(search.counts)
         return search
@@ -139,6 +140,8 @@ class Subject:
     def _check_time(self) -> None:
         if self.is_late():
             raise TimeIsUp("the time limit was reached")
+        if self.incidents.hangs.are_frequent:  # thousands of such replies would take days
+            raise TimeIsUp("several replies took longer than the timeout, which the option timeout=SECONDS can raise")
 
     def _show_progress(self, inputs: int) -> None:
         self._sent += inputs

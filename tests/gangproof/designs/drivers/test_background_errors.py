@@ -4,7 +4,7 @@ import asyncio
 import gc
 import logging
 import threading
-from concurrent.futures import Future
+from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
 from contextlib import suppress
 from pathlib import Path
 
@@ -130,6 +130,58 @@ def test_a_driver_is_not_blamed_for_the_task_of_an_earlier_test(run, caplog):
 
     assert fuzz(collects, run).failure is None
     assert "never retrieved" in caplog.text
+
+
+@pytest.fixture
+def pool():
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(int).result()  # its thread is older than the test
+        yield pool
+
+
+def fuzz_with(body):
+    return fuzz(body, run=lambda body, driver: body(driver))
+
+
+@pytest.mark.parametrize("how", [{}, {"return_when": FIRST_EXCEPTION}], ids=str)
+def test_a_future_that_nobody_reads_is_a_crash(pool, how):
+    original = Future.result
+    failure = fuzz_with(lambda _: wait([pool.submit(crash)], **how)).failure
+    assert "ZeroDivisionError" in failure.message
+    assert Path(__file__).name in failure.message
+    assert Future.result is original
+
+
+def test_a_future_that_is_read_is_no_crash(pool):
+    assert fuzz_with(lambda _: pool.submit(crash).exception())
+
+
+def failed_future(pool):
+    [future] = wait([pool.submit(crash)]).done
+    return future
+
+
+def failed_task(_):
+    tasks = []
+
+    async def body(_):
+        tasks.append(asyncio.create_task(work()))
+
+    run_loop(body, None)
+    return tasks.pop()
+
+
+@pytest.mark.parametrize("failed", [failed_future, failed_task])
+@pytest.mark.parametrize(("reads", "outcome"), [(True, "passed"), (False, "unknown")])
+def test_a_kept_error_must_be_read_at_some_time(pool, failed, reads, outcome):
+    def body(driver):
+        kept = vars(driver).setdefault("kept", [])
+        if reads and len(kept) > 1:
+            kept.pop(0).exception()
+        kept.append(failed(pool))
+
+    result = fuzz_with(body)
+    assert (result.outcome, "ZeroDivisionError" in result.reason) == (outcome, not reads)
 
 
 def test_an_unhandled_exception_fails_a_state_machine():

@@ -64,6 +64,25 @@ def test_an_input_that_is_declined_only_at_times_is_covered():
     assert (result.outcome, result.declined, result.draws.skipped) == ("passed", (), 0)
 
 
+def with_room_for(most):
+    def is_full(rig, name, _):
+        present = [gang for gang, phase in rig.phase.items() if phase != "DONE" and rig.size[gang] <= rig.quota]
+        return name == "submit" and len(present) >= most
+
+    return declining(is_full)
+
+
+def test_a_driver_that_never_has_two_gangs_does_not_pass_with_two():
+    result = gangproof.fuzz_driver(quota_spec, with_room_for(1), inputs=400, draws=0)
+    assert (result.outcome, result.declined) == ("vacuous", ("submit beside another Gang",))
+
+
+def test_no_more_gangs_are_claimed_than_the_driver_has_had_at_once():
+    result = gangproof.fuzz_driver(quota_spec, with_room_for(3), inputs=6000)
+    assert result.outcome == "passed"
+    assert result.draws.ranges["gangs"].endswith("..3")
+
+
 def test_a_likely_slip_in_the_spec_is_no_pass_either():
     def slipped(size: tuple[int, ...] = (2, 3), quota: int = 4):
         m = quota_spec(size=size, quota=quota)

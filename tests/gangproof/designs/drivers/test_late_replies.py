@@ -85,7 +85,7 @@ assert "did not answer" not in str(paused), paused
     assert Path("paused").exists()
 
 
-def hanging(member, hangs):
+def hanging(member, hangs, seconds=600):
     """Return a driver whose method ``member`` hangs if ``hangs`` is true of the number of the call."""
     calls = itertools.count()
 
@@ -100,7 +100,7 @@ def hanging(member, hangs):
 
         def wait(self, name):
             if name == member and hangs(next(calls)):
-                time.sleep(600)
+                time.sleep(seconds)
 
     return Hanging
 
@@ -119,7 +119,13 @@ def hanging(member, hangs):
 def test_the_hang_of_a_driver_must_show_again(member, hangs, outcome):
     result = gangproof.fuzz_driver("gang", hanging(member, hangs), apps=3, inputs=1500, options={"timeout": 0.3})
     assert result.outcome == outcome
-    assert "did not answer in 0.3 s" in " ".join(str(result).split())
+    assert f"did not answer in {0.3 if outcome == 'unknown' else 1.2} s" in " ".join(str(result).split())
+
+
+@pytest.mark.parametrize("is_late", [lambda call: call in (0, 1), lambda _: True], ids=["twice", "always"])
+def test_a_reply_that_is_only_late_is_no_violation(is_late):
+    driver = hanging("perform", is_late, seconds=0.7)
+    assert gangproof.fuzz_driver("gang", driver, apps=3, inputs=300, options={"timeout": 0.5}).outcome == "unknown"
 
 
 def test_a_time_limit_does_not_hide_a_hang(monkeypatch):
