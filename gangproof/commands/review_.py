@@ -138,9 +138,10 @@ def _other_files(review: Review, fixes: Path | None, workload: Path | None) -> I
     if breaking:
         yield f"The workload is in {workload}." if workload else "To get the workload's manifests, add --workload DIR."
     if fixes and review.fixes:
+        setting = review.draws.setting if review.draws else None
         if review.placed.plan or any(problem.offered for problem in review.fixes.problems):
             yield f"{fixes / 'README.txt'} lists all fixes and how to apply them."
-        elif not (breaking and breaking.settings.found):
+        elif not setting:
             yield "No fix is proposed."
-        if breaking and breaking.settings.found:
+        if setting:
             yield f"The setting is in {fixes}."
