@@ -35,7 +35,7 @@ from gangproof.analysis.proofs.snapshot_proofs import Proofs
 from gangproof.analysis.regions import effort
 from gangproof.analysis.single_runs import Beginning, beginning_of, present_after, run_alone
 from gangproof.analysis.support import Support, victim_races
-from gangproof.analysis.verification.budget import Budget, past_deadline
+from gangproof.analysis.verification.budget import Budget, Exhausted, past_deadline
 from gangproof.analysis.verification.expected import expected_caveats, input_caveats
 from gangproof.analysis.verification.later_pods import crowded_out
 from gangproof.analysis.verification.leaks import leak_caveats
@@ -45,11 +45,15 @@ from reference.cluster import Caveat, Cluster, Placement, ReasonCode
 from reference.cluster.cards import has_shares
 from reference.cluster.features import Feature
 from reference.cluster.fewer_features import reduce_with_caveats
-from reference.dynamics import Gang, Model, State
+from reference.dynamics import Action, Event, Gang, Model, State
 from reference.dynamics.pods import is_held
 from reference.dynamics.stranded import stranded
 from reference.framework import PolicyRun
 
+_SUBMISSION_SECONDS: Final = 30
+"""As long as a check may take by default."""
+_CYCLES_PER_SUBMISSION: Final = 4
+"""One admits a Job, and one confirms that nothing is left to do. The others are for its victims."""
 _SHARED_CARDS: Final = Caveat(Feature.DEVICES.value, "the analysis does not know which card a share of a device is on")
 
 
@@ -113,6 +117,26 @@ class Facts:
         if workload not in self._alone:
             self._alone[workload] = run_alone(self.model, self.policy, gang, budget)
         return self._alone[workload]
+
+    @cached_property
+    def loop_doubts(self) -> tuple[Caveat, ...]:
+        """Play the run in which the Jobs of manifests are created one after another, so that a later one preempts.
+
+        The model notes the eviction loops of that run. If it cannot be finished, the result has a caveat.
+        """
+        if self.cluster.taken_at or not self.at_risk.admissions:
+            return ()
+        model = self.model
+        state = model.unsubmitted()
+        names = sorted(state.absent, key=lambda name: state.absent[name][0].definition.submitted)
+        try:
+            with Budget(_SUBMISSION_SECONDS, self.effort + _CYCLES_PER_SUBMISSION * len(names)).charged():
+                for name in names:
+                    state = model.next_state(state, Action(Event.ARRIVE, (name,)))
+                    state = model.next_state(state, Action(Event.CYCLE))
+        except Exhausted as limit:
+            return (Caveat("eviction loops", f"the search for eviction loops gave up, because {limit}"),)
+        return ()
 
     def waiting(self) -> list[str]:
         """Return the gangs that have yet to start and that the model can start, oldest first."""

@@ -91,11 +91,13 @@ class Review:
     loops: tuple[EvictionLoop, ...] = ()
     draws: Draws | None = None
     """Set by ``with_draws``, which also adds its violations to ``checks`` and ``loops``."""
+    may_miss_loops: bool = False
+    """Whether the search for eviction loops gave up."""
 
     @property
     def decided(self) -> bool:
         """Whether every check has an answer and the optimum is proved."""
-        if self.timeout or (self.draws and self.draws.outcome is DrawsOutcome.UNKNOWN):
+        if self.timeout or self.may_miss_loops or (self.draws and self.draws.outcome is DrawsOutcome.UNKNOWN):
             return False
         return self.placed.proven and all(
             check.is_drawn or check.has_no_gangs or check.outcome is not Outcome.UNKNOWN for check in self.checks
@@ -156,6 +158,7 @@ def build(
         if analysis is None or analysis.policy != placed.policy:  # YuniKorn's, if the input names no scheduler
             analysis = Analysis(question, placed.policy, options, placed.run)
         verified, diagnoses, found = _analysed(question, placed, budget, options, analysis)
+        loop_doubts = analysis.loop_doubts if found else ()
         loops = eviction_loops(analysis) if found else ()
         placed = _with_searched_doubts(placed, diagnoses) if placed.policy == verified.policy else placed
         waiting = tuple(_waiting(cluster, placed, budget, diagnoses))
@@ -164,7 +167,7 @@ def build(
         from gangproof.systems.ray.verdicts import verify_ray
 
         ray, found = RayAnalysis(question, min(budget.check_seconds, time_left())), None
-        loops = ()
+        loops, loop_doubts = (), ()
         verified, waiting = verify_ray(ray, subject.caveats), tuple(_waiting_in_ray(ray, placed, budget))
     results = verified.results
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
@@ -179,11 +182,12 @@ def build(
         tuple(_cautions(cluster, placed, verified, has_checks=bool(checks), is_same_policy=is_same_policy)),
         tuple(each for each in verified.results if each.verdict is Verdict.NOT_CHECKED),
         advisories(subject),
-        tuple(dict.fromkeys((*caveats, *placed.caveats, *subject.caveats, *losses))),
+        tuple(dict.fromkeys((*loop_doubts, *caveats, *placed.caveats, *subject.caveats, *losses))),
         lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10) if cluster is question else (),
         is_own=is_same_policy and not placed.refusals,
         samples=found.samples if found else (),
         loops=loops,
+        may_miss_loops=bool(loop_doubts),
     )
 
 

@@ -142,6 +142,7 @@ def problem_count(review: Review, problems: int) -> str:
     elif not problems and (faults := sum(finding.rule is Rule.OBJECT for finding in review.subject.findings)):
         text = counted(faults, "lint finding")  # the checks take such objects as the scheduler sees them
     unknown = sum(check.word == Outcome.UNKNOWN.value for check in review.checks) + len(review.not_checked)
+    unknown += review.may_miss_loops
     return f"{text}, {counted(unknown, 'check')} unanswered" if unknown else text
 
 

@@ -56,6 +56,8 @@ class Candidates:
         self._seen = {first.signature}
         self._combinations_left: int | None = None
         self._max_risk = Risk.NODES.level
+        self.gave_up = False
+        """Whether a limit has left the remedies of some obstacle untried."""
         self._add(goal, (), 1, first.scope)
 
     def __iter__(self) -> Iterator[Candidate]:
@@ -69,12 +71,15 @@ class Candidates:
 
     def add_for(self, obstacle: Obstacle, goal: Goal, base: Values, depth: int) -> None:
         """Add the remedies of a new obstacle, which appears once ``base`` has removed ``depth`` causes."""
+        if not obstacle.scope or obstacle.signature in self._seen:
+            return
         is_small = self._trials.is_small
         may_continue = depth < MAX_CAUSES and len(self._seen) <= (_MAX_OBSTACLES if is_small else 1)
-        if may_continue and obstacle.scope and (obstacle.scope.is_present or is_small):
-            if (signature := obstacle.signature) not in self._seen:
-                self._seen.add(signature)
-                self._add(goal, base, depth + 1, obstacle.scope)
+        if may_continue and (obstacle.scope.is_present or is_small):
+            self._seen.add(obstacle.signature)
+            self._add(goal, base, depth + 1, obstacle.scope)
+        else:
+            self.gave_up = True
 
     def limit_after(self, fix: Fix, *, is_proved: bool) -> None:
         """Try only a few more combinations of remedies once there is a good fix."""

@@ -147,11 +147,14 @@ def without_fix(problem: Problem, medium: Medium = Medium.TERMINAL) -> str:
         if problem.occupants:
             return f"{cause}, with {series(problem.occupants, 3)} holding room there. Free that room, change {advice}"
         return f"{cause}, even an empty one. Change {advice}"
+    gave_up = "The search gave up at its limit of combined remedies, so a fix may exist."
     if not problem.rejected:
-        return "No setting applies to this cause: another person or controller must act."
+        return (
+            gave_up if problem.gave_up else "No setting applies to this cause: another person or controller must act."
+        )
     change, reason = problem.rejected[0]
-    # The search limits how many remedies it combines, so it speaks only of those that it has tried.
-    return one_line(f"No remedy that was tried passes verification. If you {change}, {reason.removesuffix('.')}.")
+    opening = gave_up if problem.gave_up else "No remedy that was tried passes verification."
+    return one_line(f"{opening} If you {change}, {reason.removesuffix('.')}.")
 
 
 def fix_lines(

@@ -107,6 +107,8 @@ class Problem:
     """The pods outside the queues, such as services, on nodes that an ``unplaceable`` pod would fit without them."""
     untried: tuple[str, ...] = ()
     """A sentence for each usual remedy that could not be tried, with what the input lacks for it."""
+    gave_up: bool = False
+    """Whether some combinations of remedies were left untried, so that a fix may exist although none was found."""
 
     @property
     def offered(self) -> tuple[Fix, ...]:

@@ -140,6 +140,8 @@ class _FixSearch:
         self._parts: dict[Part, _FixSearch] = {}
         self._is_undecided = False
         """Whether the time limit has cut a trial of the current problem short."""
+        self._gave_up = False
+        """Whether a limit has left some combinations of remedies untried for the current problem."""
         self._offers_likely = False
         """Whether a likely fix is worth offering. It is not if the goal is as likely without it."""
 
@@ -163,7 +165,8 @@ class _FixSearch:
         first = trials.obstacle(goal)
         assert first is not None
         assert first.scope is not None
-        self._is_undecided, self._offers_likely = False, not first.orders
+        self._is_undecided = self._gave_up = False
+        self._offers_likely = not first.orders
         found, rejected, is_complete = dict[frozenset[str], Fix](), dict[str, str](), True
         try:
             with interrupted_at(self._cutoff):
@@ -229,6 +232,7 @@ class _FixSearch:
             likely=tuple(each for each in best if each.orders_tried and not each.assumptions),
             suggestions=tuple(each for each in best if each.assumptions),
             untried=tuple(remedies.untried()),
+            gave_up=self._gave_up and not best,
             occupants=occupants(scope.cluster, [group for name, group in too_large if name in names]),
         )
 
@@ -298,6 +302,7 @@ class _FixSearch:
                 rejected.setdefault(_in_words(changes_of(values)), obstacle.text)
             if obstacle:
                 candidates.add_for(obstacle, own_goal, values, candidate.depth)
+                self._gave_up |= candidates.gave_up
 
     def _found_in_part(self, goal: Goal, scope: Scope) -> list[Trial]:
         """Search the affected part alone. Only its fixes are then verified on the whole cluster."""

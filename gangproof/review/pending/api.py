@@ -81,6 +81,8 @@ class PendingReport(Answer):
     samples: tuple[PoolSamples, ...] = ()
     """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
     loops: tuple[EvictionLoop, ...] = ()
+    may_miss_loops: bool = field(default=False, kw_only=True)
+    """Whether the search for eviction loops gave up."""
     has_unapplied_manifests: bool = field(default=False, kw_only=True, repr=False)
 
     document = pending_document
@@ -107,7 +109,7 @@ class PendingReport(Answer):
         is_open = any(each.outlook is Outlook.UNKNOWN for each in self.pending)
         found = self.explanation
         is_explained = found is None or (found.in_time and found.status is not Status.UNKNOWN)
-        return is_explained and not (is_open or self.has_unread_work)
+        return is_explained and not (is_open or self.has_unread_work or self.may_miss_loops)
 
 
 @with_checked_limits
@@ -194,7 +196,9 @@ def why_pending(
         report = _about_all(analysis, time_limit)
     else:
         report = _about_one(analysis, name, time_limit, is_default_policy=policy is None)
-    return replace(report, loops=eviction_loops(analysis))
+    doubts = analysis.loop_doubts
+    loops = eviction_loops(analysis)
+    return replace(report, loops=loops, caveats=(*doubts, *report.caveats), may_miss_loops=bool(doubts))
 
 
 def _about_all(analysis: Analysis, time_limit: float) -> PendingReport:

@@ -115,6 +115,7 @@ def what_if(
             if moves:
                 answers = [with_moves(each, forecast.analysis, time_limit) for each in answers]
         comparison = _compared(found, forecast, time_limit) if output or is_changed else None
+    loop_doubts = () if comparison else forecast.analysis.loop_doubts  # a comparison has them among its caveats
     loops = comparison.after.loops if comparison else eviction_loops(forecast.analysis)
     if comparison is not None and output is not None:
         from gangproof.review.page import render
@@ -128,6 +129,8 @@ def what_if(
         gangs=tuple(answers),
         comparison=comparison,
         loops=loops,
+        may_miss_loops=comparison.after.may_miss_loops if comparison else bool(loop_doubts),
+        caveats=(*loop_doubts, *result.caveats),
         warnings=warnings,
         may_wait=may_wait,
         no_evictions=no_evictions,

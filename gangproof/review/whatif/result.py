@@ -105,6 +105,8 @@ class WhatIf(AboutCluster):
     """The PodDisruptionBudgets that allow only some of the evictions until replacements are ready."""
     loops: tuple[EvictionLoop, ...] = field(default=(), kw_only=True)
     """The eviction loops after the changes."""
+    may_miss_loops: bool = field(default=False, kw_only=True)
+    """Whether the search for those gave up."""
 
     document = what_if_document
     json_format = Json("what-if", WHAT_IF)
@@ -140,6 +142,8 @@ class WhatIf(AboutCluster):
         if self.no_evictions and any(each.evicts for each in self.gangs):
             return False
         is_open = self.comparison and self.changes_cluster and _may_hide_regression(self.comparison)
+        if self.may_miss_loops:
+            return None
         return None if Outlook.UNKNOWN in outlooks or is_open or self.unanswered or self.refusing_budgets else True
 
 

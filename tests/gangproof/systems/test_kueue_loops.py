@@ -149,6 +149,17 @@ def test_a_loop_that_ends_with_other_work_is_a_problem_although_every_check_hold
     assert [each["gangs"] for each in answer["actions"]] == [members]
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize("command", ["review", "explain-pending", "what-if"])
+def test_a_search_for_loops_that_gives_up_is_no_pass(command, tmp_path, monkeypatch):
+    objects = objects_of(RING)
+    del named(objects, "ClusterQueue", "a")["spec"]["preemption"]["borrowWithinCohort"]
+    monkeypatch.setattr("gangproof.analysis.facts._SUBMISSION_SECONDS", 0)
+    commands = Commands(tmp_path, objects)
+    assert "eviction loops" in {caveat["subject"] for caveat in commands.json(command)["caveats"]}
+    assert commands.status != 0
+
+
 @pytest.mark.parametrize("objects", [ring_beside_a_fourth_job(), before_the_last_arrival(UNEVEN)], ids=[RING, UNEVEN])
 def test_the_named_change_ends_the_loop(objects, tmp_path):
     (loop,) = Commands(tmp_path, objects).json("explain-pending")["loops"]

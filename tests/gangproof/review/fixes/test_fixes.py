@@ -12,7 +12,7 @@ from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import run
 from gangproof.review.fixes.forecast import Forecast
 from gangproof.systems.remedies.setting import Risk
-from tests.helpers.gangproof.fix_objects import node, obj, pod
+from tests.helpers.gangproof.fix_objects import node, obj, pod, volcano_job, volcano_queue
 from tests.helpers.gangproof.shortcuts import find_fixes
 from tests.helpers.gangproof.step_clock import step_clock
 from tests.helpers.paths import ROOT
@@ -186,13 +186,28 @@ def test_a_setting_of_a_derived_pod_is_not_edited(tmp_path):
     assert (deadlock.complete, bool(deadlock.fixes)) == (True, True)
 
 
-def test_a_parent_queue_is_raised_before_its_child(tmp_path):
+def under_two_small_queues():
     objects, api = volcano(), "scheduling.volcano.sh/v1beta1"
     conf = "actions: allocate\ntiers: [{plugins: [{name: gang}, {name: capacity, enableHierarchy: true}]}]"
     queues = [obj(api, "Queue", n, spec={"parent": p, "capability": {"cpu": "1"}}) for n, p in (("p", "root"), "ap")]
     config = obj("v1", "ConfigMap", "volcano-scheduler-configmap", data={"volcano-scheduler.conf": conf})
-    fix = find_fixes(written(tmp_path, [node(3), config, *queues, *objects[2:5]]), quick=True).problems[0].fixes[0]
+    return [node(3), config, *queues, *objects[2:5]]
+
+
+def test_a_parent_queue_is_raised_before_its_child(tmp_path):
+    fix = find_fixes(written(tmp_path, under_two_small_queues()), quick=True).problems[0].fixes[0]
     assert [patch.target[0].rpartition("/")[2] for patch in fix.patches] == ["p", "a"]
+
+
+@pytest.mark.extended
+def test_a_search_that_leaves_combinations_untried_says_so(tmp_path, monkeypatch):
+    """The queue is closed, and once it is open it is too small."""
+    queue = volcano_queue("a", "Closed", capability={"cpu": "1"})
+    source = written(tmp_path, [node(3), queue, volcano_job("train", 2, "a")])
+    assert find_fixes(source).problems[0].fixes
+    monkeypatch.setattr("gangproof.review.fixes.candidates.MAX_CAUSES", 1)
+    problem = find_fixes(source).problems[0]
+    assert (problem.offered, problem.gave_up) == ((), True)
 
 
 def test_a_pod_group_without_pods_can_be_deleted(tmp_path):
