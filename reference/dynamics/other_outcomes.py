@@ -17,6 +17,7 @@ from reference.cluster import (
     Placement,
     Reason,
     ReasonCode,
+    SortPolicy,
 )
 from reference.dynamics.cycle import Cycle
 from reference.dynamics.cycle_cache import NOTHING_PLACED, note_cycle, watched, with_choices
@@ -102,13 +103,32 @@ def before_evictions(model: Model, state: State) -> State | None:
 
 
 def _may_draw_more_than_nodes(model: Model, state: State, usual: Cycle) -> bool:
-    """Return whether the victims, or the order of a gang's pods, can differ from those of the usual cycle."""
+    """Return whether the victims, or the order of queues or of a gang's pods, can differ from the usual cycle's."""
     scheduler, gangs = model.scheduler, state.gangs.values()
     if scheduler.chooses_victims and model.may_evict and any(gang.left for gang in gangs):
         return True
     if usual.first_part or usual.has_victim_race or _may_evict_otherwise(model, state, usual.victims):
         return True
+    if "tied queues" in scheduler.races and _may_depend_on_order_of_queues(state, usual):
+        return True
     return any(scheduler.has_tied_pods(gang.left) for gang in gangs)
+
+
+def _may_depend_on_order_of_queues(state: State, usual: Cycle) -> bool:
+    """Sibling queues can tie, and so can the gangs of a fair queue.
+
+    Their order cannot matter if no pod is placed, or if equal pods all are.
+    """
+    waiting = [gang.left for gang in state.gangs.values() if gang.left]
+    if usual.changes_nothing or len(waiting) < 2:
+        return False
+    if len({app.queue for app in waiting}) == 1:
+        queue = state.base.queues.find(waiting[0].queue)
+        if queue is None or queue.sort_policy is not SortPolicy.FAIR:
+            return False
+    groups = [group for app in waiting for group in app.task_groups]
+    are_equal = len({(group.pod_resource, group.constraints, group.neighbours) for group in groups}) == 1
+    return not are_equal or any(app.name not in usual.placement.admitted for app in waiting)
 
 
 def _may_evict_otherwise(model: Model, state: State, victims: Collection[str]) -> bool:

@@ -44,6 +44,7 @@ COVERED_RACES: Final = frozenset(
         "terminating pods",
         "tied nodes",
         "tied pods",
+        "tied queues",
         "unseen gangs",
         "waking queues",
     }

@@ -129,7 +129,8 @@ def _allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
         leaf.backlog.untried.clear()
         return None
     has_gate = has_limits or leaf.quota.limits.has_max_applications
-    apps = leaf.order.by_fairness(leaf.backlog.untried) if fair else leaf.backlog.untried.apps[:]
+    untried = leaf.backlog.untried
+    apps = leaf.order.by_fairness(untried, partition.steering.choices) if fair else untried.apps[:]
     for at, app in enumerate(apps):
         if not has_gate or app.state is not ApplicationState.ACCEPTED or may_start(partition, app):
             result = _of_application(partition, app, room, user_room(partition, app) if has_limits else None, preempts)
@@ -200,7 +201,7 @@ def _on_some_node(partition: PartitionState, app: Application, request: Request)
 
 def _replacement(partition: PartitionState, leaf: QueueState) -> Result | None:
     apps = leaf.backlog.replacing
-    for app in leaf.order.by_fairness(apps) if leaf.config.sort_policy is SortPolicy.FAIR else list(apps):
+    for app in leaf.order.by_fairness(apps, None) if leaf.config.sort_policy is SortPolicy.FAIR else list(apps):
         result = _of_placeholders(partition, app)
         if result is not None:
             return result

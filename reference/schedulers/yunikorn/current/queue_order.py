@@ -65,7 +65,7 @@ class QueueOrder:
         """Return the children with pending asks, in the order in which they are tried.
 
         Upstream's insertion sort starts from the order of a Go map. A simulation draws that order. Any other run
-        starts from the most likely one.
+        starts from the most likely one, and then lets ``choices`` say which of some tied children goes first.
         """
         if self._sorted is None:
             children = [child for child in self._queue.children if not child.pending.is_zero()]
@@ -77,7 +77,10 @@ class QueueOrder:
                 self._sorted = [child for _, tied in ties for child in _by_pending(tied)]
             else:
                 self._sorted = self._insertion_sort(children) if len(children) > 1 else children
-        return self._sorted
+        if choices is None or isinstance(choices, SeededTies) or len(self._sorted) < 2:
+            return self._sorted
+        ties = groupby(self._sorted, self._cached_rank)
+        return [child for _, tied in ties for child in _with_chosen_queue(list(tied), choices)]
 
     def _in_map_order(self, ties: SeededTies) -> list[QueueState]:
         children = self._queue.children
@@ -148,14 +151,21 @@ class QueueOrder:
 
     # --- its applications ---
 
-    def by_fairness(self, apps: Iterable[Application]) -> list[Application]:
-        """Sort the applications of a fair leaf: by priority, then by the smaller shares of the guarantee."""
+    def by_fairness(self, apps: Iterable[Application], choices: Choices | None) -> list[Application]:
+        """Sort the applications of a fair leaf: by priority, then by the smaller shares of the guarantee.
+
+        Upstream leaves ties in the order of a Go map. Here the oldest goes first, unless a search asks for another.
+        """
         guaranteed = self._queue.config.guaranteed
 
-        def key(app: Application) -> tuple[int, list[Fraction], int, tuple[int, int, int]]:
-            return (app.order[0], _shares_of(app.allocated, guaranteed), -app.priority, app.order)
+        def rank(app: Application) -> tuple[int, list[Fraction], int]:
+            return (app.order[0], _shares_of(app.allocated, guaranteed), -app.priority)
 
-        return sorted(apps, key=key)
+        ordered = sorted(apps, key=lambda app: (rank(app), app.order))
+        if choices is None or isinstance(choices, SeededTies):
+            return ordered
+        ties = [list(tied) for _, tied in groupby(ordered, rank)]
+        return [app for tied in ties for app in _with_first(_chosen(tied, [app.id for app in tied], choices), tied)]
 
 
 def _shares_of(allocated: Resources, guaranteed: Resources) -> list[Fraction]:
@@ -172,6 +182,25 @@ def _overridden(root: Resources | None, *lower: Resources | None) -> Resources:
 
 def _has_more_pending(queue: QueueState, other: QueueState) -> bool:
     return other.pending.fits_in(queue.pending) and not queue.pending.fits_in(other.pending)
+
+
+def _chosen[T](rivals: list[T], names: list[str], choices: Choices) -> T:
+    """Return the one of some tied queues or applications that goes first.
+
+    The same rivals get the same answer throughout a run, or each pod would multiply the outcomes. After a pod, the
+    winner has a larger share, so each of the others can still be next.
+    """
+    return choices.break_tie(rivals, ("first", *names))
+
+
+def _with_first[T](first: T, tied: list[T]) -> list[T]:
+    return [first, *(other for other in tied if other is not first)]
+
+
+def _with_chosen_queue(tied: list[QueueState], choices: Choices) -> list[QueueState]:
+    """Of queues with one rank, any can go first unless another has more pending."""
+    rivals = [queue for queue in tied if queue is tied[0] or not any(_has_more_pending(other, queue) for other in tied)]
+    return _with_first(_chosen(rivals, [queue.name for queue in rivals], choices), tied)
 
 
 def _by_pending(queues: Iterable[QueueState]) -> list[QueueState]:
