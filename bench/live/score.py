@@ -53,8 +53,7 @@ def ask_what_if(snapshot: Json, question: Json, time_limit: float | None = None)
 def ask_about(command: str, *arguments: Path | str) -> Json:
     """Return a command's JSON answer."""
     run = CliRunner().invoke(cli, [command, *map(str, arguments), "--json"])
-    is_violation = run.exit_code == 1 and command in ("review", "what-if") and isinstance(run.exception, SystemExit)
-    if run.exit_code not in (0, 3) and not is_violation:
+    if run.exit_code not in (0, 3) and (run.exit_code, command) != (1, "what-if"):
         raise RuntimeError(f"{command} exited with {run.exit_code}: {run.exception!r} {run.stderr[-300:]}")
     answer: Json = json.loads(run.stdout)
     return answer

@@ -91,9 +91,10 @@ class Commands:
         }
 
     def text(self, command: str, *more: str) -> str:
-        result = CliRunner().invoke(cli, [command, *map(str, self.words[command]), *more], catch_exceptions=False)
-        assert result.exit_code in (0, 1, 3), result.output
-        self.status = result.exit_code
+        words = [command, *map(str, self.words[command]), *more]
+        result = CliRunner().invoke(cli, words, catch_exceptions=False, standalone_mode=False)
+        self.status = result.return_value
+        assert self.status in (0, 1, 3), result.output
         return result.stdout
 
     def json(self, command: str) -> Any:
@@ -155,6 +156,7 @@ def test_a_search_for_loops_that_gives_up_is_no_pass(command, tmp_path, monkeypa
     objects = objects_of(RING)
     del named(objects, "ClusterQueue", "a")["spec"]["preemption"]["borrowWithinCohort"]
     monkeypatch.setattr("gangproof.analysis.facts._SUBMISSION_SECONDS", 0)
+    monkeypatch.setattr("reference.dynamics.cycle_cache._MAX_CACHED", 0)  # a cycle from the cache takes no time
     commands = Commands(tmp_path, objects)
     assert "eviction loops" in {caveat["subject"] for caveat in commands.json(command)["caveats"]}
     assert commands.status != 0
