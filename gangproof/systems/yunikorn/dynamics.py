@@ -58,7 +58,9 @@ class YuniKornScheduler(Scheduler):
     """
 
     requests_race, no_memory = True, Reservations(frozenset())
-    races = frozenset({"single requests", "reservations", "unseen gangs", "delayed evictions", "random victims", "tied queues"})
+    races = frozenset(
+        {"single requests", "reservations", "unseen gangs", "delayed evictions", "random victims", "tied queues"}
+    )
     has_tied_victims = True
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
