@@ -9,11 +9,13 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Final
 
 from gangproof.output.lettering import wrapped
+from gangproof.output.picture_width import width_limit
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
 WIDTH: Final = 9.0
+_PIXELS_PER_INCH: Final = 96
 COLOURS: Final = ("#77aadd", "#ee8866", "#44bb99", "#eedd88", "#ffaabb", "#99ddff", "#bbcc33", "#c5a3e0", "#aaaa00")
 """Mostly Paul Tol's light scheme, on which black labels are readable."""
 GREY: Final = "#c8c8c8"
@@ -36,6 +38,8 @@ def canvas(height: float, width: float = WIDTH) -> Iterator[Figure]:
     import matplotlib.style
     from matplotlib.figure import Figure
 
+    if limit := width_limit.get():
+        width = min(width, limit / _PIXELS_PER_INCH)
     with matplotlib.style.context(["default", _STYLE]), warnings.catch_warnings():
         warnings.simplefilter("ignore", UserWarning)  # about missing glyphs, which the browser supplies
         yield Figure((width, height), layout="constrained")

@@ -69,9 +69,13 @@ class Labelled:
 
 @dataclass(frozen=True, slots=True)
 class Code:
-    """Lines that are never wrapped, such as a command to copy. Only a terminal keeps their common indent."""
+    """Lines that are never wrapped, such as a command to copy. Only a terminal keeps their common indent.
+
+    With a ``file_name``, the text is the exact content of a file, and HTML offers it as a download.
+    """
 
     text: str
+    file_name: str = ""
 
 
 @dataclass(frozen=True, slots=True)

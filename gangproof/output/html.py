@@ -40,13 +40,17 @@ from gangproof.output.document import (
     with_inner_blocks,
 )
 from gangproof.output.media import suited
+from gangproof.output.picture_width import narrow_pictures
 from gangproof.output.text import NO_BREAK, counted
 from gangproof.runtime.version import __version__
 
 MAX_ROWS: Final = 20
 """Of a table that may be cut. A notebook counts the others, and a page folds them away."""
 _NARROWEST_PICTURE: Final = 900
-"""In pixels. A wider picture shrinks to its window, but not below this, where its labels can still be read."""
+"""In pixels. A wider picture shrinks to its window, but not below this, where its labels can still be read.
+
+A page has a second layout of the picture for narrower windows.
+"""
 _MOST_OPEN_DECLARATIONS: Final = 8
 """A longer patch would push the rest of the answer off the screen."""
 
@@ -66,7 +70,7 @@ def to_html(blocks: Iterable[Block]) -> str:
 
 def to_page(title: str, blocks: Sequence[Block], *, script: str = "") -> str:
     """Return a page. It may load nothing, and run only ``script``."""
-    blocks = list(_with_all_rows(suited(blocks, Medium.PAGE)))
+    blocks = list(_on_page(suited(blocks, Medium.PAGE)))
     policy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
     if script:
         policy += f"; script-src 'sha256-{base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()}'"
@@ -91,18 +95,20 @@ def to_page(title: str, blocks: Sequence[Block], *, script: str = "") -> str:
 
 def to_page_part(blocks: Iterable[Block]) -> str:
     """Return the blocks for a page that has its own template and styles."""
-    return _blocks(_with_all_rows(suited(blocks, Medium.PAGE)))
+    return _blocks(_on_page(suited(blocks, Medium.PAGE)))
 
 
-def _with_all_rows(blocks: Iterable[Block]) -> Iterator[Block]:
-    """Fold the later rows of long tables away. The reader of a page has no other way to see them."""
+def _on_page(blocks: Iterable[Block]) -> Iterator[Block]:
+    """Fit figures to the window, and fold the later rows of long tables away: a page has no other way to show them."""
     for block in blocks:
         if isinstance(block, Table) and block.may_be_cut and len(block.rows) > MAX_ROWS:
             later = Table(block.head, block.rows[MAX_ROWS:])
             yield Table(block.head, block.rows[:MAX_ROWS])
             yield Details(f"and {len(later.rows):,} more", functools.partial(list, [later]))
+        elif isinstance(block, Figure):
+            yield Widget(functools.partial(_figure, block, is_on_page=True))
         else:
-            yield with_inner_blocks(block, _with_all_rows)
+            yield with_inner_blocks(block, _on_page)
 
 
 def _with_sections(blocks: Sequence[Block]) -> str:
@@ -158,6 +164,8 @@ def _block(block: Block) -> str:
             return f"<h3>{escape(text)}</h3>"
         case Labelled(label, text):
             return f"<p><b>{escape(label)}:</b> {escape(text)}</p>"
+        case Code(text, file_name) if file_name:
+            return _file(text, file_name)
         case Code(text):
             return f'<pre style="margin:.5em 0;font-family:monospace">{escape(dedent(text))}</pre>' if text else ""
         case Table():
@@ -184,6 +192,14 @@ def _block(block: Block) -> str:
         case Patch(declarations) if declarations:
             return _patch(block)
     return ""
+
+
+def _file(text: str, name: str) -> str:
+    """Return a link that saves the file, and its text. Selecting text loses the last newline, and editors lose CR."""
+    address = "data:application/octet-stream;base64," + base64.b64encode(text.encode(errors="replace")).decode()
+    link = f'<a class="download" download="{escape(name)}" href="{address}">Download {escape(name)}</a>'
+    content = escape(text).replace("\r", "&#13;")  # a browser drops a plain CR
+    return f'<p>{link}</p><pre class="file" style="margin:.5em 0;font-family:monospace">{content}</pre>'
 
 
 def _facts(block: Facts) -> str:
@@ -267,7 +283,7 @@ def _cell(cell: object) -> str:
     return escape(str(cell))
 
 
-def _figure(figure: Figure) -> str:
+def _figure(figure: Figure, *, is_on_page: bool = False) -> str:
     try:
         svg = figure.draw()
     except ModuleNotFoundError as error:
@@ -276,6 +292,12 @@ def _figure(figure: Figure) -> str:
         return _block(f"To see a figure here, install gangproof[plots]: {error.name} is missing.")
     if not svg:
         return ""
-    style = f"max-width:max(100%,{_NARROWEST_PICTURE}px)"
+    style = "max-width:100%" if is_on_page else f"max-width:max(100%,{_NARROWEST_PICTURE}px)"
     image = f'<img src="{data_uri(svg)}" alt="{escape(figure.description)}" style="{style}">'
+    if is_on_page:
+        with narrow_pictures():
+            narrow = figure.draw()
+        if narrow and narrow != svg:
+            source = f'<source media="(max-width:{_NARROWEST_PICTURE}px)" srcset="{data_uri(narrow)}">'
+            image = f"<picture>{source}{image}</picture>"
     return _block(figure.caption) + _scrolling(f"<p>{image}</p>")

@@ -49,13 +49,23 @@ class Action:
     is_present: bool = True
     """False if it takes a certain order of events, or more gangs."""
     question: Question | None = None
+    held: int = 0
+    """The part of ``idle`` that the gangs hold."""
 
     @property
     def cost(self) -> str:
-        """``idle`` in words, or the empty string."""
+        """``idle`` and its parts in words, or the empty string."""
         if not self.idle:
             return ""
-        return f"{'leaves' if self.is_present else 'would leave'} {with_unit(self.resource, self.idle)} idle"
+        idle, held, free = (with_unit(self.resource, n) for n in (self.idle, self.held, self.idle - self.held))
+        text = f"{'leaves' if self.is_present else 'would leave'} {idle} idle"
+        if not self.held:
+            return f"{text}, which the waiting gangs ask for and the nodes have free"
+        if self.held == self.idle:
+            return f"{text}, which the waiting gangs hold without working"
+        return (
+            f"{text}: the waiting gangs hold {held} without working, and ask for {free} more that the nodes have free"
+        )
 
 
 def actions(review: Review) -> Iterator[Action]:
@@ -90,11 +100,11 @@ def _violated_checks(review: Review, problems: Mapping[Question | str, Problem])
         violation = check.result.violations[0]
         never_starts = question is Question.NEVER_STARTS
         if question is Question.QUOTA:
-            idle = 0  # pods beyond a quota do work
+            idle = held = 0  # pods beyond a quota do work
         elif violation.in_snapshot or never_starts:
-            idle = costs.idle_now(check.result.gangs)
+            idle, held = costs.idle_now(check.result.gangs), costs.held_now(check.result.gangs)
         else:
-            idle = costs.held_after(violation)
+            idle = held = costs.held_after(violation)
         yield Action(
             title=_TITLES[question].in_snapshot if violation.in_snapshot else _TITLES[question].in_some_run,
             cause=check.summary,
@@ -104,6 +114,7 @@ def _violated_checks(review: Review, problems: Mapping[Question | str, Problem])
             gangs=check.result.gangs,
             resource=costs.resource,
             idle=idle,
+            held=held,
             is_present=violation.in_snapshot or (never_starts and not violation.steps),
             question=question,
         )
@@ -134,6 +145,7 @@ def _blocked_gangs(
             gangs=gangs,
             resource=costs.resource,
             idle=costs.idle_now(gangs),
+            held=costs.held_now(gangs),
         )
 
 
@@ -176,7 +188,7 @@ class _Costs:
         """
         gangs = [self._gangs[name].definition for name in names if name in self._gangs]
         groups = [group for gang in gangs for group in gang.task_groups if group.min_resource.amount(self.resource)]
-        held = sum(self._held_now(gang.name) for gang in gangs)
+        held = self.held_now(names)
         asked = sum(group.min_resource[self.resource] * group.max_pods for group in groups)
         rules = {group.constraints for group in groups}
         matching = [node for node in self._cluster.nodes if any(not node.why_not_selected(rule) for rule in rules)]
@@ -187,7 +199,7 @@ class _Costs:
 
     def held_after(self, violation: Violation) -> int:
         """Return what the gangs of a counterexample hold at its end."""
-        held = {gang: self._held_now(gang) for gang in violation.reasons}
+        held = {gang: self.held_now([gang]) for gang in violation.reasons}
         for step in violation.steps:
             for gang in step.gangs:
                 if gang not in held or gang not in self._gangs:
@@ -201,8 +213,9 @@ class _Costs:
                     held[gang] = 0
         return sum(max(amount, 0) for amount in held.values())
 
-    def _held_now(self, gang: str) -> int:
-        return sum(pod.resources.amount(self.resource) for pod in self._pods.get(gang, ()))
+    def held_now(self, names: Collection[str]) -> int:
+        """Return what the gangs hold in the snapshot."""
+        return sum(pod.resources.amount(self.resource) for name in names for pod in self._pods.get(name, ()))
 
     def _pod_size(self, gang: str, task_group: str) -> int:
         """If the step names none of the gang's task groups, assume its largest pod."""

@@ -6,9 +6,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from gangproof.analysis.verification import Violation
+from gangproof.output.text import counted
 from gangproof.review.causes import cause_key
 from gangproof.review.overview import with_unit
-from reference.cluster import PODS, Reason, ReasonCode
+from reference.cluster import PODS, Cluster, Reason, ReasonCode
 
 _NAMED: Final = 3
 _LIMITS: Final = (ReasonCode.QUOTA, ReasonCode.QUOTA_HELD, ReasonCode.USER_LIMIT)
@@ -46,10 +47,16 @@ class Deadlock:
         return [f"{self.limit}.", f"{'; '.join(parts)}{more}."]
 
 
-def deadlock_of(violation: Violation) -> Deadlock | None:
+def deadlock_of(violation: Violation, cluster: Cluster) -> Deadlock | None:
     """Return the deadlock in a violation, or None if it does not record what the gangs hold."""
     if not violation.holdings:
         return None
+    gangs = cluster.gangs()
+
+    def lacks(gang: str, resource: str) -> int:
+        whole = gangs[gang].definition.placeholder_ask.amount(resource) if gang in gangs else 0
+        return whole - violation.holdings[gang].resources.amount(resource)
+
     members = []
     for gang, holding in violation.holdings.items():
         reason = violation.reasons[gang]
@@ -57,7 +64,10 @@ def deadlock_of(violation: Violation) -> Deadlock | None:
         holds = f"{holding.pods} of {holding.minimum} pods"
         if resource != PODS and (amount := holding.resources.amount(resource)):
             holds += f" ({with_unit(resource, amount)})"
-        needs = with_unit(resource, needed) if isinstance(needed, int) and resource != PODS else "room"
+        missing = holding.minimum - holding.pods
+        needs = counted(missing, "more pod") if missing > 0 else "room"
+        if isinstance(needed, int) and resource != PODS:  # ``needed`` is often only for the next pod
+            needs += f" ({with_unit(resource, max(needed, lacks(gang, resource)))})"
         members.append(Member(gang, holding.pods, holding.minimum, holds, needs, _place(reason)))
     first, *others = violation.reasons.values()
     is_shared = all(cause_key(each) == cause_key(first) for each in others)

@@ -1,6 +1,6 @@
 """How to apply a change: a patch for the input files, and steps for the cluster.
 
-A directory of fixes has these as files. The reader of a page has only the page, and copies them from there.
+A directory of fixes has these as files. The reader of a page has only the page, and downloads them from there.
 """
 
 from __future__ import annotations
@@ -49,15 +49,15 @@ class Instructions:
 
     def _patch_blocks(self) -> Iterator[Block]:
         where = "the directory in which the review ran" if self.base == Path.cwd() else self.base
-        yield f"Save this as {self.stem}.diff in {where}:"
-        yield Code(self.diff)
+        yield f"Save this file in {where}:"
+        yield Code(self.diff, file_name=f"{self.stem}.diff")
         yield "Then run there:"
         yield Code(shlex.join(["patch", "-p1", "--binary", "-i", f"{self.stem}.diff"]))
 
     def _step_blocks(self) -> Iterator[Block]:
-        for file, name in self.files.items():
-            yield f"Save this as {name}:"
-            yield Code(file.content)
+        if self.files:
+            yield f"Save {'these files' if len(self.files) > 1 else 'this file'} in the directory of your shell:"
+        yield from (Code(file.content, file_name=name) for file, name in self.files.items())
         for is_script, text in self._scripts(Path()):
             yield from ("Paste this as a whole:", Code(text)) if is_script else (Labelled("By hand", text),)
 

@@ -3,13 +3,28 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from operator import attrgetter
 from typing import NamedTuple
 
 from gangproof.placements.wording.amounts import show_amount, show_resources
-from reference.cluster import NOTHING, Application, Caveat, Cluster, Placement, Resources, total
+from reference.cluster import (
+    MEMORY,
+    NOTHING,
+    PODS,
+    VCORE,
+    Application,
+    Caveat,
+    Cluster,
+    Placement,
+    Queue,
+    Resources,
+    total,
+)
 from reference.cluster.amounts import APART, resource_name
+from reference.cluster.unstated import is_unstated
+from reference.manifests.quantity import is_gpu
 
 
 class Cell(NamedTuple):
@@ -61,8 +76,12 @@ def gang_table(cluster: Cluster, greedy: Placement, optimal: Placement, caveats:
     return Table("gangs", ("Gang", "Queue", "State", "Priority", "Bound / min", "Requests", "Prediction"), rows)
 
 
-def queue_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) -> Table:
+def queue_table(cluster: Cluster, greedy: Placement) -> Table:
     """List all queues with their usage in the snapshot."""
+    resources = _listed_resources(cluster)
+    promises: dict[str, Callable[[Queue], Resources]] = {"Guaranteed": attrgetter("guaranteed")}
+    if any(queue.deserved for queue in cluster.queues):
+        promises["Nominal quota" if cluster.system == "kueue" else "Deserved"] = attrgetter("deserved")
     used, gangs = queue_usage(cluster), cluster.gangs()
     waiting = (gangs[name].definition.queue for name in {**cluster.on_hold(), **greedy.pending})
     pending = Counter(queue.name for leaf in waiting for queue in cluster.queues.path(leaf))
@@ -71,15 +90,16 @@ def queue_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) -
             Cell(queue.name),
             _count(pending[queue.name]),
             *(_share(name, used.get(queue.name, NOTHING), queue.maximum) for name in resources),
-            Cell(show_resources(queue.guaranteed, cluster.system) if queue.guaranteed else ""),
+            *(Cell(show_resources(of(queue), cluster.system) if of(queue) else "") for of in promises.values()),
         ]
         for queue in cluster.queues
     ]
-    return Table("queues", ("Queue", "Pending gangs", *_headings(cluster, resources, "used / max"), "Guaranteed"), rows)
+    return Table("queues", ("Queue", "Pending gangs", *_headings(cluster, resources, "used / max"), *promises), rows)
 
 
-def node_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) -> Table:
+def node_table(cluster: Cluster, greedy: Placement) -> Table:
     """List all nodes with their free resources in the snapshot."""
+    resources = _listed_resources(cluster)
     free = cluster.free_by_node()
     gangs: dict[str, Counter[str]] = {node.name: Counter() for node in cluster.nodes}
     for pod in cluster.running:
@@ -90,7 +110,10 @@ def node_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) ->
     rows = [
         [
             Cell(node.name),
-            *(_share(name, free[node.name], node.capacity) for name in resources),
+            *(
+                Cell("no limit") if is_unstated(node, name) else _share(name, free[node.name], node.capacity)
+                for name in resources
+            ),
             Cell(", ".join(([] if node.schedulable else ["cordoned"]) + [taint.key for taint in node.taints])),
             Cell(", ".join(f"{name} × {count}" for name, count in gangs[node.name].items())),
         ]
@@ -109,6 +132,25 @@ def queue_usage(cluster: Cluster) -> Mapping[str, Resources]:
         for queue in cluster.queues.path(leaf):
             used[queue.name] = used.get(queue.name, NOTHING) + amount
     return used
+
+
+def requested_resources(cluster: Cluster) -> list[str]:
+    """Return what the waiting gangs ask for, except ``pods``: CPU and memory first, then by name."""
+    groups = (group for app in cluster.applications for group in app.task_groups)
+    asked = {name for group in groups for name, amount in group.min_resource.items() if amount > 0}
+    return _in_order((asked or {VCORE, MEMORY}) - {PODS})
+
+
+def _listed_resources(cluster: Cluster) -> list[str]:
+    """Return the requested resources, the nodes' GPUs, and whatever a queue limits, even if no gang asks for it."""
+    gpus = {name for node in cluster.nodes for name, amount in node.capacity.items() if is_gpu(name) and amount > 0}
+    limited = {name for queue in cluster.queues for name in queue.maximum}
+    return _in_order({*requested_resources(cluster), *gpus, *limited})
+
+
+def _in_order(resources: Iterable[str]) -> list[str]:
+    real = (name for name in resources if not name.startswith(APART))
+    return sorted(real, key=lambda name: ({VCORE: 0, MEMORY: 1}.get(name, 2), name))
 
 
 def _requests(gang: Application) -> Resources:

@@ -12,6 +12,7 @@ from gangproof.review.inventory import queue_usage
 from reference.cluster import NOTHING, VCORE, Cluster, Node, Resources
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.node import CORDON
+from reference.cluster.unstated import is_unstated
 from reference.manifests.quantity import is_gpu
 
 MAX_QUEUES: Final = 40
@@ -60,10 +61,11 @@ def main_resource(cluster: Cluster) -> str:
 
 
 def queue_resource(cluster: Cluster) -> str:
-    """Return the resource that the bars show: the main one, or CPUs if no work asks for it."""
-    asked = (group.min_resource for app in cluster.applications for group in app.task_groups)
-    resource, held = main_resource(cluster), (pod.resources for pod in cluster.running)
-    return resource if any(each.amount(resource) for each in (*asked, *held)) else VCORE
+    """Return the resource that the bars show: the main one, or CPUs if there is work and none asks for it."""
+    requests = [group.min_resource for app in cluster.applications for group in app.task_groups]
+    requests += (pod.resources for pod in cluster.running)
+    resource = main_resource(cluster)
+    return resource if not requests or any(request.amount(resource) for request in requests) else VCORE
 
 
 def with_unit(resource: str, amount: int) -> str:
@@ -126,6 +128,8 @@ def pools(cluster: Cluster) -> list[Pool]:
     alike: dict[tuple[str, str, int], list[Node]] = {}
     for node in cluster.nodes:
         resource = next((name for name, amount in node.capacity.items() if is_gpu(name) and amount > 0), VCORE)
+        if is_unstated(node, resource):
+            continue
         alike.setdefault((pool_of(node), resource, -(-node.capacity.amount(resource) // 1000)), []).append(node)
     free = cluster.free_by_node()
     largest = sorted(alike.items(), key=lambda each: (each[0][1] == VCORE, -len(each[1]), each[0]))[:MAX_POOLS]

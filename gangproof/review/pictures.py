@@ -11,10 +11,11 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from gangproof.placements.wording.amounts import show_amount
-from gangproof.review.inventory import queue_usage
+from gangproof.review.inventory import queue_usage, requested_resources
 from model.results.display.charts import COLOURS
-from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Cluster, Node, Placement, Resources, total
-from reference.cluster.amounts import APART, show
+from reference.cluster import MEMORY, NOTHING, PODS, Cluster, Node, Placement, Resources, total
+from reference.cluster.amounts import show
+from reference.cluster.unstated import is_unstated
 from reference.validate.evictions import after_evictions
 
 _GI = 1 << 30
@@ -66,7 +67,7 @@ def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, 
     held: dict[str, list[tuple[str, str, int]]] = {}
     for a in (*placement.assignments, *placement.partial):
         held.setdefault(a.node, []).append((a.application, a.task_group, a.count))
-    shown = shown_resources(cluster)
+    shown = requested_resources(cluster)
     running: dict[str, list[Resources]] = {}
     for pod in cluster.running:
         running.setdefault(pod.node, []).append(pod.resources)
@@ -79,7 +80,7 @@ def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, 
     for (pods_here, capacity, other, schedulable), nodes in alike.items():
         bars = []
         for resource in shown:
-            if capacity.amount(resource) <= 0:
+            if capacity.amount(resource) <= 0 or is_unstated(nodes[0], resource):
                 continue
             parts = [("other pods", "other", other.amount(resource))]
             parts += [
@@ -103,7 +104,7 @@ def quota_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str,
     for a in (*placement.assignments, *placement.partial):
         held.setdefault(a.application, []).append(groups[a.application, a.task_group].pod_resource * a.count)
     pictures, usage = [], queue_usage(cluster)
-    shown = [*shown_resources(cluster), PODS]
+    shown = [*requested_resources(cluster), PODS]
     for queue in cluster.queues:
         below = [a.name for a in cluster.applications if f"{a.queue}.".startswith(f"{queue.name}.")]
         gangs = [(name, colours[name], total(held[name])) for name in below if name in held]
@@ -147,11 +148,3 @@ def _bar(resource: str, capacity: int, *parts: tuple[str, str, int]) -> Bar:
     if resource == MEMORY and capacity >= _GI:  # one unit for both numbers
         return Bar(resource, f"{used / _GI:.1f}", f"{capacity / _GI:.1f}Gi", segments)
     return Bar(resource, show(resource, used), show(resource, capacity), segments)
-
-
-def shown_resources(cluster: Cluster) -> list[str]:
-    """Return the requested resources except ``pods``: CPU and memory first, then by name."""
-    asked = {r for a in cluster.applications for g in a.task_groups for r, n in g.min_resource.items() if n > 0}
-    asked = asked or {VCORE, MEMORY}
-    real = (r for r in asked if r != PODS and not r.startswith(APART))
-    return sorted(real, key=lambda r: ({VCORE: 0, MEMORY: 1}.get(r, 2), r))

@@ -16,7 +16,7 @@ from gangproof.review.deadlock import Deadlock, deadlock_of
 from gangproof.review.fixes.report import without_fix
 from gangproof.review.fixes.results import Fix, Fixes
 from gangproof.review.loops import loop_ending, loop_title
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics.events import Step, listed
 from reference.errors import series
@@ -69,7 +69,10 @@ def problems(review: Review) -> list[Problem]:
     """Return the problems, the most serious first. Waiting in turn is not one of them."""
     diagnoses = {row.diagnosis.gang: row.diagnosis for row in review.waiting if row.diagnosis}
     violations = {check.result.question: check.result.violations for check in review.checks}
-    found = [_deadlock(each) for each in violations.get(Question.DEADLOCK, ())]
+    clusters = {check.result.question: check.cluster for check in review.checks}
+    # A deadlock that lasts for ever comes before one that a timeout ends.
+    deadlocks = sorted(violations.get(Question.DEADLOCK, ()), key=lambda violation: violation.timeout is not None)
+    found = [_deadlock(violation, clusters[Question.DEADLOCK]) for violation in deadlocks]
     for question in _SERIOUS_FIRST[1:]:
         found += list(_of_check(question, violations.get(question, ()), found, diagnoses))
     waiting = (violations.get(question, ()) for question in _SERIOUS_FIRST[:2])
@@ -129,8 +132,8 @@ def open_questions(review: Review, found: Sequence[Problem]) -> list[Problem]:
     return questions
 
 
-def _deadlock(violation: Violation) -> Problem:
-    picture = deadlock_of(violation)
+def _deadlock(violation: Violation, cluster: Cluster) -> Problem:
+    picture = deadlock_of(violation, cluster)
     example = "For example" if violation.in_snapshot else "In one order of events"
     why = picture.sentences() if picture and picture.limit else _cause(violation.reasons, opening=example)
     gangs = tuple(violation.reasons)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from gangproof.output.document import Block, Details, Figure, Labelled, Medium, Only, Run, Widget
+from gangproof.output.picture_width import narrow_pictures
 from model.results.trace import Trace
 
 _IN_HTML: Final = Medium.NOTEBOOK | Medium.PAGE
@@ -52,8 +53,17 @@ def _picture(trace: Trace, draw: Callable[[], str | None]) -> list[Block]:
 
     # A notebook's viewer would remove an inline picture. On a page, its text can be searched.
     image = Figure("The cluster during the run. The steps follow as text.", svg)
-    inline = Widget(lambda: f'<div class="picture" tabindex="0">{svg()}</div>')
-    return [Only(Medium.NOTEBOOK, [image]), Only(Medium.PAGE, [inline])]
+    return [Only(Medium.NOTEBOOK, [image]), Only(Medium.PAGE, [Widget(functools.partial(_inline, svg))])]
+
+
+def _inline(svg: Callable[[], str]) -> str:
+    """Return the picture, and another layout of it for a narrow window. The page's style sheet shows one."""
+    wide = svg()
+    with narrow_pictures():
+        narrow = svg()
+    if narrow == wide:
+        return f'<div class="picture">{wide}</div>'
+    return f'<div class="picture wide">{wide}</div><div class="picture narrow">{narrow}</div>'
 
 
 def _timeline(trace: Trace) -> str:

@@ -192,7 +192,8 @@ def test_pods_that_are_proposed_in_two_blocks_are_drawn_once():
 def test_placeholders_that_time_out_are_drawn_as_they_were():
     shown = texts(first_picture(gangproof.compare(ROOT / "examples/stuck-gangs", witness=False)))
     assert not any(each.endswith("*") for each in shown)  # the answer blames a quota, and no placement
-    assert [each for each in shown if each.endswith(" of 4")][:4] == ["2 of 4", "2 of 4", "0 of 4", "0 of 4"]
+    amounts = [each.partition(";")[0] for each in shown]  # the running jobs follow
+    assert [each for each in amounts if each.endswith(" of 4")][:4] == ["2 of 4", "2 of 4", "0 of 4", "0 of 4"]
     assert {"speech", "vision"} <= set(shown)
 
 

@@ -67,7 +67,7 @@ def common_question(rows: Sequence[Row], objectives: Sequence[str] = (), *, is_s
 
     missing = {row.label: (features(row.cluster) & _NEEDED) - _supported(row) for row in rows}
     staying = [row for row in rows if not missing[row.label] or (is_snapshot and not _breaks_a_rule(row))]
-    doubts = []
+    doubts: list[Caveat] = []
     if not staying:
         staying = rows
         for row in rows:

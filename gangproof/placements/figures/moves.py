@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from typing import Final
 
 from gangproof.output.owners import owner_names
 from gangproof.output.text import counted
 from gangproof.placements.figures.key import OTHER_GANGS, Key
 from gangproof.placements.figures.units import unit_of
+from gangproof.placements.wording.running_jobs import jobs_note, moved_jobs, running_jobs
 from model.results.display import drawing
 from model.results.display.drawing import Panel, Row, Segment, Text
 from reference.cluster import Cluster, Node, Placement
@@ -39,24 +41,28 @@ def before_and_after(
     nodes = {node.name: node for node in cluster.nodes}
     title, unit = unit_of(resource, cluster.system)
 
-    def parts(pods: _Pods) -> list[Row | Text]:
+    def parts(pods: _Pods, state: Placement) -> list[Row | Text]:
+        jobs = running_jobs(cluster, state)
         found: list[Row | Text] = []
         for purpose, names in groups.items():
             if names:
                 found.append(Text(f"{title} on {counted(len(names), 'node')} {purpose}"))
-            found += [_row(nodes[name], pods[name], resource, unit) for name in sorted(names[:_MAX_NODES])]
+            for name in sorted(names[:_MAX_NODES]):
+                row = _row(nodes[name], pods[name], resource, unit)
+                found.append(replace(row, note=row.note + owner_names(owners)(jobs_note(jobs.get(name, ())))))
             if len(names) > _MAX_NODES:
                 found.append(Text(f"and {len(names) - _MAX_NODES:,} more"))
         return found
 
     name = owner_names(owners)(series(sorted(gangs), 2))
     panels = [
-        Panel("before", [f"no room for {name}"], parts(before)),
-        Panel(f"with {counted(len(placement.moves), 'move')}", [f"room for {name}"], parts(after)),
+        Panel("before", [f"no room for {name}"], parts(before, Placement((), ()))),
+        Panel(f"with {counted(len(placement.moves), 'move')}", [f"room for {name}"], parts(after, placement)),
     ]
-    legend = {drawing.GREY: "other bound pods"}
+    legend = {drawing.GREY: "pods that stay"}
     legend |= {colour: owner_names(owners)(gang) for gang, colour in colours.items()}
-    legend |= {OTHER_GANGS: "other gangs", _MOVED: "moved pods"}
+    moved = owner_names(owners)(series(moved_jobs(cluster, placement.moves), 3))
+    legend |= {OTHER_GANGS: "other gangs", _MOVED: f"moved pods of {moved}"}
     used = {segment.colour for node in (*freed, *targets) for segment in (*before[node], *after[node])}
     shown = [(Segment(colour), text) for colour, text in legend.items() if colour in used]
     return drawing.draw("The nodes before and after the moves", panels, shown)

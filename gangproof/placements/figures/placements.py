@@ -13,6 +13,7 @@ from gangproof.output.canvas import COLOURS, WIDTH, canvas, label, line_count, t
 from gangproof.output.text import counted, percent
 from gangproof.placements.figures.key import OTHER_GANGS, Key
 from gangproof.placements.figures.units import unit_of
+from gangproof.placements.wording.running_jobs import jobs_note, running_jobs
 from model.results.display import drawing
 from model.results.display.drawing import Panel, Profile, Row, Segment, Text
 from model.scene import PodState
@@ -77,6 +78,7 @@ def node_picture(
     holders = {holder for _, _, loads in shown for node in drawn.nodes for holder in loads[node.name]}
     colours = {gang: OTHER_GANGS for gang, _ in holders} | key.colours() | {_BOUND: drawing.GREY}
     domains = _domains(cluster, snapshot or cluster)
+    running = {name: running_jobs(cluster, placements.get(name, Placement((), ()))) for name, _, _ in shown}
     panels = []
     for name, caption, loads in shown:
         parts: list[Row | Profile | Text] = []
@@ -87,7 +89,8 @@ def node_picture(
             )
         for resource in resources[:1] if differing else resources:
             if drawn.nodes:
-                parts += _bars(drawn, loads, resource, colours, domains, key.starred)
+                named_jobs = running[name] if resource == resources[0] else {}
+                parts += _bars(drawn, loads, resource, colours, domains, key.starred, named_jobs)
             else:
                 parts += _profile(cluster, loads, resource)
         panels.append(Panel(name, caption, parts))
@@ -109,7 +112,7 @@ def _legend(cluster: Cluster, key: Key, holders: Collection[tuple[str, PodState]
     if drawn - {_BOUND, *key.coloured}:
         legend.append((Segment(OTHER_GANGS), "other gangs"))
     if _BOUND in drawn:
-        legend.insert(0, (Segment(drawing.GREY), "other bound pods"))
+        legend.insert(0, (Segment(drawing.GREY), "running pods"))
     if any(state is PodState.PLACEHOLDER for _, state in holders):
         legend.append((Segment(drawing.INK, state=PodState.PLACEHOLDER), "pale: placeholders"))
     return legend
@@ -210,6 +213,7 @@ def _bars(
     colours: Mapping[str, str],
     domains: Mapping[str, str],
     marked: Collection[str],
+    running: Mapping[str, Collection[str]],
 ) -> Iterator[Row | Text]:
     title, unit = unit_of(resource, cluster.system)
     heading = None
@@ -224,6 +228,7 @@ def _bars(
         note = f"{round(used / unit, 3):.15g}" + (f" of {round(capacity / unit, 3):.15g}" if is_limited else "")
         note += "" if node.schedulable else ", cordoned"
         note += " *" * any(gang in marked for gang, _ in amounts)
+        note += jobs_note(running.get(node.name, ()))
         yield Row(node.name, capacity, segments, note, unit=resource, is_violated=is_limited and used > capacity)
 
 

@@ -43,8 +43,23 @@ for (const player of document.querySelectorAll(".player")) {
     go(wanted);
   });
   find(".controls").hidden = last === 0;
-  show(last);
+  go(last);
+
+  // A folded section has no layout, so the charts can scroll to the current step only when it opens.
+  for (let fold = player.closest("details"); fold; fold = fold.parentElement.closest("details")) {
+    fold.addEventListener("toggle", () => go(slider.valueAsNumber));
+  }
 }
+
+// The browser would copy a file without its last newline, which breaks a patch.
+addEventListener("copy", (event) => {
+  const selection = getSelection();
+  const file = [...document.querySelectorAll("pre.file")].find((each) => selection.containsNode(each, true));
+  const letters = (text) => text.replace(/\s/g, "");
+  if (!file || letters(String(selection)) !== letters(file.textContent)) return;
+  event.clipboardData.setData("text/plain", file.textContent);
+  event.preventDefault();
+});
 
 // A link opens the section that it leads to.
 const reveal = (hash) => document.getElementById(hash.slice(1))?.querySelector(":scope > .fold")?.setAttribute("open", "");

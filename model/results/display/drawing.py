@@ -13,6 +13,7 @@ from html import escape
 from typing import Final
 
 from gangproof.output.lettering import FONT_SIZE, printable, text_width, wrapped
+from gangproof.output.picture_width import width_limit
 from model.scene import PodState
 
 COLOURS: Final = ("#2a6fbb", "#d9730d", "#1d8a6a", "#8e44ad", "#c2477f", "#7d8c1a", "#1aa3c4", "#6b4e2e", "#27306b")
@@ -111,6 +112,8 @@ def draw(
     if columns is None:
         grid_rows = -(-len(panels) // max(_PAGE // (layout.width + _PAD), 2))
         columns = -(-len(panels) // grid_rows) if panels else 1
+    if limit := width_limit.get():
+        columns = min(columns, max(limit // (layout.width + _PAD), 1))
     width = max(columns * (layout.width + _PAD) + _PAD, 480)
     y = _PAD
     for each in heading:

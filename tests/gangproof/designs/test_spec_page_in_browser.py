@@ -185,3 +185,11 @@ def test_a_run_is_introduced_below_its_heading_and_no_option_is_named(visit, tmp
     assert introductions.count() > 1
     assert page.locator(".player > h2 ~ p", has_text="This run violates").count() == introductions.count()
     assert not re.search(r"\s--[a-z]", page.locator("body").inner_text())
+
+
+def test_a_narrow_window_shows_every_figure_whole_and_unshrunk(visit, tmp_path):
+    gangproof.check("yunikorn", queues="two_leaves", capacity=3, html=tmp_path / "page.html")
+    images = visit(tmp_path / "page.html", width=640).locator(".picture svg:visible")
+    sizes = images.evaluate_all("all => all.map(e => [e.getBoundingClientRect().right, e.getScreenCTM().a])")
+    assert sizes
+    assert all(right <= 640 and scale > 0.9 for right, scale in sizes)

@@ -1,5 +1,6 @@
 """A comparison says which rules it drops, which gangs can never be placed, and what is not proved."""
 
+import base64
 import html
 import json
 import re
@@ -183,3 +184,12 @@ def test_over_time_a_baseline_gets_the_jobs_of_the_clusters_own_scheduler():
 
     alone, with_baseline = jobs("yunikorn-current"), jobs("yunikorn-current", "easy")
     assert with_baseline == alone + [(*job[:3], "finished") for job in alone]
+
+
+@pytest.mark.extended
+def test_the_view_names_the_running_jobs_and_has_slurms_commands():
+    folder = ROOT / "examples" / "busy-cluster"
+    view = gp.compare(folder / "squeue.txt", "first-fit", nodes=folder / "scontrol.txt")._repr_html_()
+    picture = base64.b64decode(re.findall(r'base64,([^"]+)', view)[0]).decode()
+    assert {"4101", "4102", "4104"} <= set(re.findall(r"\b41\d\d\b", picture))
+    assert re.findall(r"scontrol (\w+) (\d+)", view) == [("requeuehold", "4102"), ("release", "4102")]

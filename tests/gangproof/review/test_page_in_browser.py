@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
@@ -9,7 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Browser, Page
+from playwright.sync_api import Browser, Page, expect
 
 import gangproof
 from gangproof.review.build import Review, build, review
@@ -148,7 +149,7 @@ def test_a_phone_does_not_scroll_sideways(visit: Visit, name: str) -> None:
     page = visit(name, width=340)
     page.locator("details").evaluate_all("all => all.forEach(each => each.open = true)")
     assert page.evaluate("document.documentElement.scrollWidth") <= 340
-    assert page.locator("a").evaluate_all("all => all.every(a => document.querySelector(a.hash))")
+    assert page.locator("a:not([download])").evaluate_all("all => all.every(a => document.querySelector(a.hash))")
 
 
 def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
@@ -198,16 +199,65 @@ def written(folder: Path, *paths: Path, **options: object) -> str:
     return (folder / "written.html").read_text(encoding="utf-8")
 
 
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
+def test_every_patch_that_the_browser_saves_applies_in_full(visit, pages, tmp_path, newline) -> None:
+    cluster = shutil.copytree(EXAMPLES / "stuck-gangs", tmp_path / "cluster")
+    for file in cluster.glob("*.yaml"):
+        file.write_text(file.read_text(), newline=newline)
+    pages["stuck"] = written(tmp_path, cluster, fixes=tmp_path / "fixes")
+    page = visit("stuck")
+    page.locator("details").evaluate_all("all => all.forEach(each => each.open = true)")
+    links = page.locator("a[download$='.diff']").all()
+    assert len(links) > 1
+    for number, link in enumerate(links):
+        folder = shutil.copytree(cluster, tmp_path / f"copy-{number}")
+        with page.expect_download() as started:
+            link.click()
+        patch = folder / started.value.suggested_filename
+        started.value.save_as(patch)
+        assert patch.read_bytes() in {file.read_bytes() for file in (tmp_path / "fixes").glob("*.diff")}
+        subprocess.run(link.locator("xpath=../../pre[last()]").inner_text(), shell=True, cwd=folder, check=True)
+    assert gangproof.review_cluster(tmp_path / "copy-0")["no_deadlock"]
+
+
 def test_the_patch_that_is_copied_from_the_page_ends_the_deadlock(visit, pages, tmp_path) -> None:
     cluster = shutil.copytree(EXAMPLES / "stuck-gangs", tmp_path / "cluster")
     pages["stuck"] = written(tmp_path, cluster)
-    remedy = visit("stuck").locator(".remedy").first
+    page = visit("stuck", permissions=["clipboard-read"])
+    remedy = page.locator(".remedy").first
     remedy.locator("details").evaluate_all("all => all.forEach(each => each.open = true)")
-    patch, command, *for_cluster = remedy.locator("pre").all_inner_texts()
-    (cluster / "fix-1.diff").write_text(patch)
+    _, command, *for_cluster = remedy.locator("pre").all_inner_texts()
+    remedy.locator("pre").first.click()
+    page.keyboard.press("ControlOrMeta+c")
+    (cluster / "fix-1.diff").write_text(page.evaluate("navigator.clipboard.readText()"))
     subprocess.run(command, shell=True, cwd=cluster, check=True)
     assert gangproof.review_cluster(cluster)["no_deadlock"]
     assert any("kubectl patch" in text for text in for_cluster)
+
+
+def test_a_gang_waits_for_all_that_it_lacks(visit) -> None:
+    assert "3 more pods (6 CPUs)" in visit("long trace").locator(".awaited").first.inner_text()
+
+
+def test_a_timeline_fades_exactly_the_later_steps(visit) -> None:
+    check = visit("long trace").locator("#check-1")
+    check.get_by_role("slider").fill("2")
+    now = check.locator(".gantt th.now").bounding_box()
+    parts = check.locator(".gantt td > :is(div, p)").evaluate_all(
+        "all => all.map(e => [e.getBoundingClientRect().right, getComputedStyle(e).opacity < 1])"
+    )
+    assert {(right > now["x"] + now["width"] + 1, is_faded) for right, is_faded in parts} == {
+        (True, True),
+        (False, False),
+    }
+
+
+def test_without_jobs_the_tables_have_gpus_and_no_invented_amount(visit, pages, tmp_path) -> None:
+    pages["planned"] = written(tmp_path, EXAMPLES / "stuck-gangs" / "queues.yaml", nodes="2:gpu=8", draws=1)
+    page = visit("planned")
+    assert "0 / 4" in page.locator("#queues tr", has_text="root.ml").first.inner_text()
+    assert "8 / 8" in page.inner_text("#nodes tbody")
+    assert not re.search(r"\b10,?000\b|\b100 ?Ti|102,?400", page.text_content("main"))
 
 
 def test_a_violation_in_the_snapshot_says_that_it_has_no_run(visit, pages, tmp_path) -> None:
@@ -251,6 +301,8 @@ def test_a_long_timeline_keeps_its_labels_and_the_arrow_keys(visit, pages, long_
     pages["long run"] = long_run
     page = visit("long run", width=640)
     timeline = page.locator("#check-1 .player .scroll")
+    timeline.scroll_into_view_if_needed()
+    expect(timeline.locator("th.now").first).to_be_in_viewport(ratio=0.9)  # the violated step
     label = timeline.locator("th[scope=row]").first
     left = label.bounding_box()["x"]
     timeline.locator("th[data-step='3']").click()

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+import shlex
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.document import Block, Bullets, Details, Lines, Table
+from gangproof.output.document import Block, Bullets, Code, Details, Lines, Section, Table
 from gangproof.output.text import counted
 from gangproof.placements.compare.answer.gap import bound_text, objectives_text
 from gangproof.placements.compare.answer.losses import loss_lines
@@ -19,7 +20,9 @@ from gangproof.placements.compare.answer.table import loss_table, objective_tabl
 from gangproof.placements.wording.amounts import show_limit
 from gangproof.placements.wording.nodes import folded_nodes, node_figure, node_table
 from gangproof.placements.wording.placement import incomplete_gangs
+from gangproof.placements.wording.running_jobs import running_jobs
 from gangproof.placements.wording.witness import free, left_out, merged_rows, whole_request
+from reference.cluster import Placement
 from reference.errors import series
 from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.results import PolicyResult
@@ -39,7 +42,7 @@ def details(report: ComparisonReport, *, verbose: bool) -> Iterator[Block]:
     """Yield the evidence. Without ``verbose`` it is folded away, so that a terminal does not show it."""
     first = report.comparison.policies[0]
     parts: dict[str, Callable[[], Iterable[Block]]] = {
-        "The pods to move, and the commands": lambda: _all_moves(report),
+        _title_of_moves(report): lambda: _all_moves(report),
         "Every measure, and the bounds": lambda: _measures(report, is_view=not verbose),
         "Allocation and fairness": lambda: metrics_tables(report),
         "The smallest input on which a policy falls short": lambda: _smallest_case(report),
@@ -47,6 +50,7 @@ def details(report: ComparisonReport, *, verbose: bool) -> Iterator[Block]:
     }
     for summary, blocks in parts.items():
         yield from blocks() if verbose else [Details(summary, blocks)]
+    yield Details("The running jobs on each node", lambda: [_running_table(report)])
 
 
 def _measures(report: ComparisonReport, *, is_view: bool) -> Iterator[Block]:
@@ -63,6 +67,23 @@ def _measures(report: ComparisonReport, *, is_view: bool) -> Iterator[Block]:
     yield f"{WEIGHT} {GAP}"
     yield Lines(list(_solver_sentences(report, is_view=is_view)))
     yield _unplaceable_table(report)
+
+
+def _title_of_moves(report: ComparisonReport) -> str:
+    if report.is_of_slurm:
+        return "The jobs to requeue, and the commands"
+    has_commands = any(plan.commands for plan in report.plans.values())
+    return "The pods to move, and the commands" if has_commands else "The pods to move"
+
+
+def _running_table(report: ComparisonReport) -> Table:
+    jobs = running_jobs(report.cluster, Placement((), ()))
+    rows = [
+        (node.name, ", ".join(f"{job} x {pods}" for job, pods in jobs[node.name].items()))
+        for node in report.cluster.nodes
+        if node.name in jobs
+    ]
+    return Table(["node", "running pods"], rows, may_be_cut=True)
 
 
 def _all_moves(report: ComparisonReport) -> Iterator[Block]:
@@ -89,7 +110,22 @@ def _solvers_moves(report: ComparisonReport, result: PolicyResult) -> list[Block
         (job, ", ".join(f"from {move.source} to {move.target}" for move in own))
         for job, own in moves_by_job(report.cluster, plan.moves).items()
     ]
-    return [Table(["job to requeue", "change of nodes"], rows)]
+    return [
+        Table(["job to requeue", "change of nodes"], rows),
+        *_requeue_commands([job for job, _ in rows], plan.gangs),
+    ]
+
+
+def _requeue_commands(jobs: Sequence[str], gangs: Sequence[str]) -> list[Block]:
+    """A job that is only requeued could take its old room again, so it is held until the gangs have started."""
+    listed = ",".join(jobs)
+    return [
+        Section("Requeue the jobs, and hold them:", [Code(shlex.join(["scontrol", "requeuehold", listed]))]),
+        Section(
+            f"Release them after the start of {series(gangs, 3)}. Slurm then chooses their nodes:",
+            [Code(shlex.join(["scontrol", "release", listed]))],
+        ),
+    ]
 
 
 def _unplaceable_table(report: ComparisonReport) -> Table:

@@ -109,7 +109,7 @@ def _screen(
     footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]
     footnotes += caveat_paragraphs(shown_caveats(report), caveats)
     yield Lines([*footnotes, validation_line(report.has_unapplied_manifests), release_line(report.release)])
-    if policies > MAX_EXPLAINED_POLICIES:
+    if policies > MAX_EXPLAINED_POLICIES and any(result.gap for result in report.comparison.policies):
         yield picture_of_gaps(report)
     if picture:
         yield Details("The best placement in any order", lambda: picture_of_optima(report))

@@ -10,6 +10,7 @@ from gangproof.placements.compare.answer.finding import Change, Finding, Subject
 from gangproof.placements.compare.answer.moves import plan_text
 from gangproof.placements.compare.answer.settings import replay_change
 from gangproof.placements.wording.amounts import amount_text, resource_noun
+from gangproof.placements.wording.running_jobs import moved_jobs
 from reference.cluster import Move
 from reference.cluster.amounts import resource_name
 from reference.cluster.distinct_nodes import needs_distinct_nodes
@@ -108,7 +109,8 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
     if plan.gangs:
         if stranding.requeues:
             return requeue_text(subject, stranding.requeues.moves, plan.gangs)
-        text = f"{counted(len(plan.moves), 'move')} would make room for {subject.names(plan.gangs)}"
+        moved = series(moved_jobs(subject.cluster, plan.moves), 2)
+        text = f"{counted(len(plan.moves), 'move')} ({moved}) would make room for {subject.names(plan.gangs)}"
         if advised is None:
             return f"{text}. Steps are sought only for a bundled policy."
         first = stranding.later_gangs or plan.relocated

@@ -114,10 +114,11 @@ def test_what_if_counts_the_gangs_that_change_alike(tmp_path):
 
 
 def test_a_deadlock_accounts_for_the_quota_that_other_work_takes():
-    (violation,) = review(STUCK).checks[0].result.violations
-    assert "other work" not in deadlock_of(violation).limit
+    check = review(STUCK).checks[0]
+    (violation,) = check.result.violations
+    assert "other work" not in deadlock_of(violation, check.cluster).limit
     reasons = {gang: Reason(e, e.code, **{**e.details, "limit": 7000}) for gang, e in violation.reasons.items()}
-    assert "other work takes 3 GPUs" in deadlock_of(replace(violation, reasons=reasons)).limit
+    assert "other work takes 3 GPUs" in deadlock_of(replace(violation, reasons=reasons), check.cluster).limit
 
 
 def test_a_hopeless_wait_is_said_once():
