@@ -6,7 +6,6 @@ get nothing done, so every command names it.
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
@@ -21,7 +20,7 @@ from reference.errors import series
 from reference.framework.choices import TooManyOutcomes
 
 _SECONDS: Final = 5
-"""The limit of the run with single submissions, and of the trials of all changes together."""
+"""The limit of the trials of all changes together."""
 _CYCLES_PER_TRIAL: Final = 200
 _MIN_UNDECIDED: Final = 3
 _EFFORT_PER_UNDECIDED: Final = 10
@@ -49,24 +48,13 @@ class EvictionLoop:
     gave_up: bool
 
 
-def _submit_one_by_one(facts: Facts) -> None:
-    """Add the run in which the Jobs of manifests are created one after another, so that a later one has to preempt."""
-    if facts.cluster.taken_at or not facts.at_risk.admissions:
-        return
-    model = facts.model
-    state = model.unsubmitted()
-    with contextlib.suppress(Exhausted), Budget(_SECONDS, facts.effort).charged():
-        for name in sorted(state.absent, key=lambda name: state.absent[name][0].definition.submitted):
-            state = model.next_state(model.next_state(state, Action(Event.ARRIVE, (name,))), Action(Event.CYCLE))
-
-
 def eviction_loops(facts: Facts, *, with_endings: bool = True) -> tuple[EvictionLoop, ...]:
     """Return the loops of the runs so far, the present ones first. Those that share a gang count as one.
 
     Without ``with_endings``, no change that ends a loop is looked for.
     """
     looping, found = facts.present().looping, list[EvictionLoop]()
-    _submit_one_by_one(facts)
+    _ = facts.loop_doubts  # that plays one more run, in which the model may meet a loop
     if not facts.model.loops:
         return ()
 

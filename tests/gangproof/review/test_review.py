@@ -51,7 +51,8 @@ class Tags(HTMLParser):
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.tags.append(tag)
-        self.loads += [value or "" for name, value in attrs if name in ("src", "href") and (value or "")[:1] != "#"]
+        addresses = (value or "" for name, value in attrs if name in ("src", "href"))
+        self.loads += [address for address in addresses if not address.startswith(("#", "data:"))]
 
 
 def cluster(**changes: object) -> Cluster:
