@@ -5,9 +5,37 @@ The entries for older releases follow from the stages of their KEPs, and those f
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
-from gangproof.analysis.profiles.releases import Difference, Effect, Releases
+from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
+from reference.cluster import Application
+from reference.schedulers.kubernetes.api import MAX_LEVELS
+
+
+def _depends_on_ranking(now: Prediction) -> bool:
+    """Return whether a PodGroup preempts, or may have failed to only because of the order in which nodes were tried."""
+    if any(app.is_gang or app.composites for app in now.evicting()):
+        return True
+    lowest = min((pod.priority for pod in (*now.cluster.running, *now.cluster.foreign)), default=None)
+    return lowest is not None and any(
+        app.is_gang
+        and app.can_preempt
+        and app.priority > lowest
+        and (len(app.task_groups) > 1 or any(group.neighbours.has_required_rules for group in app.task_groups))
+        for app in now.pending()
+    )
+
+
+def _ranking_nodes(effect: Effect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
+    """Other nodes and victims for one PodGroup change the room of all gangs, so it affects all ``gangs`` or none."""
+
+    def affected(now: Prediction) -> list[Application]:
+        return gangs(now) if _depends_on_ranking(now) else []
+
+    text = "ranks the nodes by their victims when it preempts for a PodGroup, which can change who starts"
+    return Difference(text, "commit a7ae1e5b4db", (), effect, affected, since=("1.38.0",))
+
 
 RELEASES: Final = Releases(
     "Kubernetes",
@@ -38,12 +66,16 @@ RELEASES: Final = Releases(
             since=("1.38.0",),
         ),
         Difference(
-            "ranks the nodes by their victims when it preempts for a PodGroup",
-            "commit a7ae1e5b4db",
+            "allows five levels of groups instead of four",
+            "kubernetes#144193",
             (),
-            Effect.VICTIMS,
-            lambda now: [app for app in now.evicting() if app.is_gang],
+            Effect.ADMITS,
+            lambda now: [app for app in now.pending() if len(app.composites) >= MAX_LEVELS],
             since=("1.38.0",),
         ),
+        _ranking_nodes(
+            Effect.BLOCKS, lambda now: [app for app in now.cluster.applications if app.name in now.placement.admitted]
+        ),
+        _ranking_nodes(Effect.ADMITS, Prediction.pending),
     ),
 )

@@ -110,6 +110,8 @@ def is_unserved(api_version: str, kind: str, release: Version) -> bool:
 KUBERNETES_SKIPS_EMPTY_SPREAD_SELECTOR: Final = Since("1.27")
 KUBERNETES_COUNTS_EMPTY_SPREAD_SELECTOR: Final = Since("1.38")
 """From the first release and before the second, a spread rule with ``labelSelector: {}`` counts no pods (#141340)."""
+KUBERNETES_HAS_STRICT_HIERARCHIES: Final = Since("1.38")
+"""No group in a tree may be looser than its parent (#142719)."""
 
 # Kueue
 

@@ -28,6 +28,8 @@ from reference.manifests.assembly.queue_system import Groups
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.objects import Object, by_name, whole_number
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.release_table import KUBERNETES_HAS_STRICT_HIERARCHIES
+from reference.manifests.core.releases import running_tag, version_of
 from reference.manifests.core.templates import text_at
 from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
 from reference.manifests.kubernetes.group_holds import missing
@@ -67,6 +69,10 @@ class GroupForest:
         """Whether some Job owns a PodGroup of scheduling.k8s.io."""
         self.composites = by_name(index.of(GROUP, "CompositePodGroup"))
         self.children: dict[str, list[str]] = {}
+        is_beta = any(text_at(each.field, "apiVersion") == f"{GROUP}/v1beta1" for each in self.composites.values())
+        release = version_of(running_tag(index, "kubernetes")) if self.composites else ()
+        self.has_strict_hierarchies = is_beta or release in KUBERNETES_HAS_STRICT_HIERARCHIES
+        """Whether the rules of 1.38 apply. That is the first release with CompositePodGroups in v1beta1."""
 
     def _read_workloads(self, workloads: Sequence[Object]) -> dict[str, Field]:
         """Return the templates by ``namespace/workload/template``, and add the groups of v1alpha1."""

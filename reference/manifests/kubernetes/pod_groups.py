@@ -43,6 +43,7 @@ from reference.manifests.kubernetes.group_settings import GroupSettings
 from reference.manifests.kubernetes.group_specs import (
     has_own_priority,
 )
+from reference.manifests.kubernetes.hierarchies import invalid_hierarchy
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kubernetes.ungrouped import UngroupedPods
 from reference.parsing.document import Field
@@ -143,7 +144,7 @@ class _GroupReader:
     def _add_composite(self, name: str, hold: Reason | None) -> None:
         root = self.forest.composites[name]
         gang = composite_gang(name, self.forest, self.builder)
-        gang.hold = hold or gang.hold
+        gang.hold = hold or invalid_hierarchy(name, self.forest, self.builder.priorities) or gang.hold
         self.settings.find_units(self.forest, name, gang.parts, name)
         self._add(name, root, root.spec, gang)
 

@@ -239,3 +239,50 @@ def test_yunikorn_no_longer_reads_the_user_from_a_label(file, release, user):
     pod = obj("v1", "Pod", "p", {"labels": labels}, spec=pod_spec(1, schedulerName="yunikorn"))
     (application,) = gangproof.load(file(node("n"), pod, running(f"yunikorn:scheduler-{release}"))).cluster.applications
     assert application.user.name == user
+
+
+def tree(api="v1alpha3", of_parent=None, of_child=None):
+    """A CompositePodGroup with one PodGroup of one pod."""
+    parent = {"schedulingPolicy": {"gang": {"minGroupCount": 1}}} | (of_parent or {})
+    child = {"schedulingPolicy": {"gang": {"minCount": 1}}, "parentCompositePodGroupName": "top"} | (of_child or {})
+    return [
+        obj(f"scheduling.k8s.io/{api}", "CompositePodGroup", "top", spec=parent),
+        obj("scheduling.k8s.io/v1beta1", "PodGroup", "g", spec=child),
+        obj("v1", "Pod", "p", spec=pod_spec(1, schedulingGroup={"podGroupName": "g"})),
+    ]
+
+
+BASIC = {"schedulingPolicy": {"basic": {}}}
+WHOLE = {"disruptionMode": {"all": {}}}
+
+
+@pytest.mark.parametrize(
+    ("objects", "starts"),
+    [
+        ([*tree(of_child=BASIC), running("kube-scheduler:v1.37.4")], True),
+        ([*tree(of_child=BASIC), running("kube-scheduler:v1.38.0")], False),
+        (tree("v1beta1", of_child=BASIC), False),
+        (tree("v1beta1", of_parent=WHOLE), False),
+        (tree("v1beta1", of_parent=WHOLE, of_child=WHOLE), True),
+        (tree("v1beta1", of_child={"preemptionPolicy": "Never"}), False),
+    ],
+)
+def test_kubernetes_refuses_a_child_that_is_looser_than_its_parent(file, objects, starts):
+    assert bool(gangproof.schedule(file(node("n"), *objects)).placement.admitted) is starts
+
+
+@pytest.mark.parametrize(("release", "is_in_doubt"), [("1.37.4", False), ("1.38.0", True)])
+def test_preemption_for_a_pod_group_is_in_doubt_where_kubernetes_ranks_nodes(file, release, is_in_doubt):
+    group = obj(
+        "scheduling.k8s.io/v1beta1",
+        "PodGroup",
+        "g",
+        spec={"schedulingPolicy": {"gang": {"minCount": 2}}, "priority": 9},
+    )
+    members = [
+        obj("v1", "Pod", name, spec=pod_spec(2, priority=9, schedulingGroup={"podGroupName": "g"})) for name in "ab"
+    ]
+    victim = obj("v1", "Pod", "low", spec=pod_spec(4, nodeName="n"), status={"phase": "Running"})
+    result = gangproof.schedule(file(node("n"), group, *members, victim, running(f"kube-scheduler:v{release}")))
+    assert result.placement.evictions
+    assert bool(result.doubts) is is_in_doubt
