@@ -34,9 +34,6 @@ def finding(answer: dict[str, Any], name: str) -> str:
     """Say how ``answer`` reports a violation of the property ``name``."""
     if any(result["name"] == name and result["verdict"] == "violated" for result in answer["properties"]):
         return "VIOLATED"
-    is_named = any(name in violation["properties"] for violation in answer["draws"].get("undeclared", ()))
-    if is_named:
-        return "named, not counted"
     return "no fault" if answer["verdict"] == "holds" else f"other: {answer['verdict']}"
 
 

@@ -64,7 +64,9 @@ def separating(to_exclude: Sequence[Point], to_keep: Sequence[Point], names: Col
     fault, given = to_exclude[0], to_keep[0]
 
     def mistakes(comparison: Greater) -> int:
-        return sum(map(comparison.is_true_of, to_keep)) + sum(not comparison.is_true_of(point) for point in to_exclude)
+        wrong = sum(map(comparison.is_true_of, to_keep)) + sum(not comparison.is_true_of(point) for point in to_exclude)
+        # Of the many products, some fit a few sets by chance.
+        return wrong if len(comparison.left) == len(comparison.right) else 2 * wrong + 1
 
     numbers = [name for name in given if name in names and given[name] != () and is_numeric(given[name])]
     candidates = (c for c in _comparisons(numbers, fault) if c.is_true_of(fault) and not c.is_true_of(given))
@@ -76,7 +78,7 @@ def _comparisons(names: Sequence[str], fault: Point) -> Iterator[Greater]:
     greatest = [Measure(name) for name in names]
     least = [Measure(name, min) for name in names]
     lengths = [Measure(name, len) for name in names if isinstance(fault[name], tuple)]
-    for demand, limit in itertools.product(greatest, greatest + least):
+    for demand, limit in itertools.product(greatest + least, repeat=2):
         if demand.name != limit.name:
             yield Greater((demand,), (limit,))
     for measure in least:

@@ -30,11 +30,6 @@ class UndeclaredViolation:
         """The undeclared values, as on a command line."""
         return format_values({name: value for name, value in self.parameters.items() if name in self.needs})
 
-    @property
-    def warning(self) -> str:
-        """The finding for a caller that does not read the headline."""
-        return f"{listed(self.properties)} can be violated with {self.cause}. To repeat it: {self.command}"
-
     def to_json(self) -> UndeclaredViolationJson:
         return {"properties": list(self.properties), "parameters": dict(self.parameters), "command": self.command}
 

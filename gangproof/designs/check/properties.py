@@ -23,7 +23,8 @@ from gangproof.designs.blocks import (
     properties_table,
 )
 from gangproof.designs.check.coverage import unseen_blocks
-from gangproof.output.document import Block, Lines, Table
+from gangproof.output.document import Block, Hint, Lines, Table
+from gangproof.output.text import counted
 from model.results.headline import named_beside, remarks
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import MAX_NAMES
@@ -66,7 +67,11 @@ def _never_seen(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
         return
     blocked = [action for action in unseen.blocked if verbose or action.action in verdict.never_fired]
     values = unseen.values if verbose or verdict.audit.strict else ()
-    yield from unseen_blocks(replace(unseen, blocked=tuple(blocked), values=values))
+    # Actions are usually declared in the order of a run, so the later ones only wait for the first.
+    shown = blocked if verbose else blocked[:1]
+    yield from unseen_blocks(replace(unseen, blocked=tuple(shown), values=values))
+    if others := len(blocked) - len(shown):
+        yield Hint(f"{counted(others, 'more action')} never fired", command="--verbose says why")
 
 
 def _doubtful(properties: Sequence[PropertyVerdict]) -> Iterator[Block]:

@@ -86,15 +86,14 @@ def search_beyond(
 ) -> tuple[Proof, BeyondProof]:
     """Search other sizes for violations of the properties ``names``, and add those to their ``proof``."""
     assert family.instance is not None
-    fixed = _fixed_parameters(family)
-    instance = _keeping(family.instance, fixed)
+    instance = _keeping(family.instance, _fixed_parameters(family))
     auxiliary = {claim.name for claim in family.machine.auxiliaries}  # only the prover reads these
     selected = [name for name in names or [row.name for row in proof.properties] if name not in auxiliary]
     unviolated = [name for name in selected if proof[name].outcome is not Outcome.VIOLATED]
     search = None
     if _is_worth_drawing(proof, unviolated, deadline):
         draws = _DRAWS_WITHOUT_PROOF if proof.any_size is None else _DRAWS
-        search = _draw(_keeping_switches(instance, family), unviolated, draws, deadline, tell)
+        search = _draw(instance, unviolated, draws, deadline, tell)
         proof = _with_violations(proof, search, deadline.spent)
 
     answered = {row.name: row.outcome for row in proof.properties}
@@ -113,7 +112,7 @@ def warnings_at_other_sizes(family: SpecFamily, *, deadline: Deadline, tell: Cal
     """Check `deadlock_free` at a few drawn sizes. This is for a spec without a cycle, which gets no other draws."""
     if family.instance is None or deadline.left == 0 or deadline.stop():
         return ()
-    instance = _keeping_switches(_keeping(family.instance, _fixed_parameters(family)), family)
+    instance = _keeping(family.instance, _fixed_parameters(family))
     return _draw(instance, [DEADLOCK_FREE], _DRAWS_FOR_AN_END, deadline, tell).warnings
 
 
@@ -174,19 +173,15 @@ def _fixed_parameters(family: SpecFamily) -> dict[str, object]:
 
 
 def _keeping(instance: Instance, fixed: Mapping[str, object]) -> Instance:
-    """Give the numbers among ``fixed``. Draws and scopes leave a parameter alone if it is given."""
-    values = {name: value for name, value in fixed.items() if is_numeric(value)}
+    """Give those among ``fixed`` that a draw or a scope could change. Both leave a parameter alone if it is given."""
+    switches = {*own_parameters(instance), *(name for scope in instance.machine.scopes for name in scope.parameters)}
+    values = {
+        name: value
+        for name, value in fixed.items()
+        if is_numeric(value) or (name in switches and isinstance(value, bool | Enum))
+    }
     added = [f"{name}={value_text(value)}" for name, value in values.items() if name not in instance.values]
     return instance.given([*instance.assignments, *added], values | instance.values) if added else instance
-
-
-def _keeping_switches(instance: Instance, family: SpecFamily) -> Instance:
-    """Give the bools and enums that a draw or a scope could change. They select a design that was not asked about."""
-    changed = {*own_parameters(instance), *(name for scope in family.machine.scopes for name in scope.parameters)}
-    switches = {
-        name: value for name, value in family.parameters.items() if name in changed and isinstance(value, bool | Enum)
-    }
-    return instance.given(keywords=switches | instance.values) if switches else instance
 
 
 def _with_violations(proof: Proof, search: Verdict, seconds: float) -> Proof:

@@ -418,18 +418,18 @@ def test_draws_overrule_a_proof_if_they_find_a_fault_at_other_sizes():
     assert prove(crowded, only="has_few_jobs")["has_few_jobs"].found_by.parameters["jobs"] == 3
 
 
-def test_the_headline_names_a_deadlock_at_which_the_draws_have_stopped():
+def test_a_deadlock_at_which_the_draws_have_stopped_counts():
     def stuck(quota: int = 2) -> Machine:
         m = counter(quota)
         m.terminals.clear()
         return m
 
     proof = prove(stuck)
-    assert proof.outcome is Outcome.HOLDS
-    assert proof.other_faults == ["deadlock_free"]
+    assert proof.outcome is proof["deadlock_free"].outcome is Outcome.VIOLATED
+    assert proof["within_quota"]
 
 
-def test_draws_ignore_a_scope_that_the_proof_would_not_cover():
+def test_draws_keep_the_switches_of_the_proof_in_every_scope():
     def with_unchecked_scope(quota: int = 2, is_checked: bool = True) -> Machine:
         m = counter(quota, is_checked)
         m.scope("unchecked", "Without the check.", is_checked=False)
@@ -437,7 +437,7 @@ def test_draws_ignore_a_scope_that_the_proof_would_not_cover():
 
     proof = prove(with_unchecked_scope)
     assert proof.outcome is Outcome.HOLDS
-    assert proof.beyond.search.outcome is Outcome.VIOLATED
+    assert all(part.verdict.parameters["is_checked"] for part in proof.beyond.search.scopes)
 
 
 def test_no_answer_advises_a_proof_for_any_size():

@@ -148,7 +148,7 @@ def test_draws_say_that_a_selected_property_is_not_declared_everywhere(tmp_path)
 
 
 @pytest.mark.extended
-def test_a_stuck_run_that_does_not_count_is_in_the_headline(tmp_path):
+def test_a_stuck_run_counts_in_a_spec_without_an_end(tmp_path):
     again = """
     @m.action
     def again():
@@ -156,8 +156,7 @@ def test_a_stuck_run_that_does_not_count_is_in_the_headline(tmp_path):
         done.next = False
 """
     result = gangproof.check(counter(tmp_path / "spec.py", more=again, largest="100", ends=False), draws=10)
-    assert result
-    assert "violates deadlock_free" in headline(result)
+    assert (result.exit_status, result.leading_violation.name) == (1, "deadlock_free")
 
 
 LIMITS = """
@@ -275,13 +274,9 @@ def test_draws_that_stop_at_a_fault_call_nothing_healed_beyond_the_declared_sets
 
 
 @pytest.mark.extended
-def test_draws_name_an_undeclared_value_at_which_a_repair_fails(tmp_path):
+def test_a_repair_that_fails_at_a_zero_has_not_healed(tmp_path):
     old = limits(tmp_path / "old.py", place="min(size, 10) + 1")
     result = gangproof.diff(old, limits(tmp_path / "new.py", place="min(size, 10)"), draws=20)
     assert result
-    assert "not at size=0" in headline(result)
-    row = next(line for line in str(result).splitlines() if line.startswith("fits  "))
-    assert "not at size=0" in row
-    unhealed = {change["name"]: change["unhealed_at"] for change in gangproof.to_json(result)["properties"]}
-    assert unhealed.pop("fits")["size"] == 0
-    assert not any(unhealed.values())
+    assert list(result.still_violated) == ["fits"]
+    assert result.drawn.point["size"] == 0

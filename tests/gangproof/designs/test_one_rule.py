@@ -15,7 +15,7 @@ class Job(Sort):
     """A gang."""
 
 
-FLAWS = ("three gangs", "no quota", "switch", "scope", "defaults")
+FLAWS = ("three gangs", "no quota", "switch", "scope", "second gang")
 """Each says what it takes to exceed the quota."""
 
 
@@ -54,7 +54,7 @@ class Design:
                     fits = fits | (count_(runs[k] for k in Job) >= 2)
                 if flaw == "scope":
                     fits = fits | (limit[j] == 3)
-                is_free = flaw == "defaults" or (flaw == "switch" and not is_checked)
+                is_free = flaw == "second gang" or (flaw == "switch" and not is_checked)
                 require(~runs[j], ~done[j], fits | (is_free & (limit[j] >= 0)))
                 runs[j] = True
                 pods[j] = size
@@ -148,7 +148,8 @@ def run_everything(design, only):
 
     # The design itself says what there is to find, so an answer cannot pass by keeping quiet.
     has_flaw = design.flaw is not None and "within_quota" not in excused
-    is_stuck = not design.rejects_misfits and not design.has_heartbeat and "deadlock_free" not in excused
+    has_waiting_misfits = not design.rejects_misfits and design.flaw != "second gang"
+    is_stuck = has_waiting_misfits and not design.has_heartbeat and "deadlock_free" not in excused
     if has_flaw or is_stuck:
         assert drawn.exit_status == 1, drawn
     if design.flaw is None and design.rejects_misfits:
