@@ -22,7 +22,7 @@ def _depends_on_ranking(now: Prediction) -> bool:
         app.is_gang
         and app.can_preempt
         and app.priority > lowest
-        and (len(app.task_groups) > 1 or any(group.neighbours.has_required_rules for group in app.task_groups))
+        and any(group.neighbours.has_required_rules for group in app.task_groups)
         for app in now.pending()
     )
 
