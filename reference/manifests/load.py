@@ -89,7 +89,7 @@ def load(
         elif replacement:
             cluster = replacement.note_missing_profiles(cluster, collection)
         if require_nodes and not cluster.nodes:
-            raise ManifestError("the input has no nodes: add the output of `kubectl get nodes -o yaml`", "", first)
+            raise _no_nodes([path for path, _ in files], collection)
         if require_applications and not cluster.applications:
             raise ManifestError("the input has no waiting pod or workload", "", first)
         _check(cluster, collection, first)
@@ -125,6 +125,18 @@ def _warn_of_slips(cluster: Cluster, collection: Collection, file: str) -> None:
             notices.add(source, each.text)
         else:
             notices.add_general(each.text)
+
+
+def _no_nodes(files: Sequence[Path], collection: Collection) -> ManifestError:
+    """Return the error for an input without nodes. They may be in a table that was skipped in a folder."""
+    read = {table.file for table in collection.tables}
+    skipped = [file for file in files if file.suffix == ".csv" and str(file) not in read]
+    if not skipped:
+        return ManifestError("the input has no nodes: add the output of `kubectl get nodes -o yaml`", "", str(files[0]))
+    advice = "give a table of jobs by its own path, and a table of nodes with --nodes"
+    return ManifestError(
+        f"the input has no nodes, and the tables in a folder are not read: {advice}", "", str(skipped[0].parent)
+    )
 
 
 def _tables(collection: Collection) -> tuple[Table | None, Table | None]:

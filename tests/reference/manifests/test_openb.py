@@ -156,6 +156,13 @@ def test_a_bad_table_is_refused(name: str, text: str, line: int, says: str, writ
     assert (Path(caught.value.file).name, caught.value.line) == (name, line)
 
 
+def test_a_folder_of_other_tables_gets_advice_about_tables(write: Write, tmp_path: Path) -> None:
+    write("nodes.csv", "name,gpus\na,8\n")
+    write("jobs.csv", "name,members,gpus\ntrain,1,8\n")
+    with pytest.raises(ManifestError, match="--nodes"):
+        load(tmp_path, require_nodes=True)
+
+
 def test_other_tables_in_a_directory_are_skipped(write: Write, tmp_path: Path) -> None:
     write("nodes.csv", NODES)
     write("pods.csv", PODS)
