@@ -20,10 +20,11 @@ from gangproof.analysis.verification.runs import cause_of
 from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload, gang_name
 from gangproof.review.draws.manifests import Manifest, manifests_of
-from reference.cluster import Cluster, GangStatus
+from reference.cluster import Caveat, Cluster, GangStatus
 from reference.manifests import System
 from reference.parsing.roots import value_field
 
+_TOO_MANY_ORDERS: Final = "there were too many orders of events to try them all"
 _STATES: Final = 60
 """Enough for the likely runs, which find nearly all violations. 1,000 states cost up to six times as much."""
 _STATES_PER_POD: Final = 3
@@ -44,6 +45,15 @@ class Judgement:
     cluster: Cluster
     results: Mapping[Question, Result]
     loops: tuple[EvictionLoop, ...]
+    loop_doubts: tuple[Caveat, ...]
+    """Why there may be further loops."""
+
+    @property
+    def doubts(self) -> list[str]:
+        """Why it may have further flaws."""
+        unknown = (result for result in self.results.values() if result.verdict is Verdict.UNKNOWN)
+        reasons = [_TOO_MANY_ORDERS if result.likely else result.summary for result in unknown]
+        return [*reasons, *(caveat.text for caveat in self.loop_doubts)]
 
     @property
     def flaws(self) -> list[Flaw]:
@@ -127,7 +137,9 @@ class Judge:
         analysis = self._analysis(workload)
         results = self._verified(analysis, self.questions, states)
         loops = eviction_loops(analysis, with_endings=False)
-        self._judgements[workload] = Judgement(cluster=analysis.cluster, results=results, loops=loops)
+        self._judgements[workload] = Judgement(
+            cluster=analysis.cluster, results=results, loops=loops, loop_doubts=analysis.loop_doubts
+        )
         return self._judgements[workload]
 
     def _analysis(self, workload: Workload) -> Analysis:

@@ -30,6 +30,8 @@ from reference.dynamics import Action, Event, State, variants
 
 _JOB_SECONDS: Final = 600
 """Any time would do, since all waits are in proportion to it. This one is below YuniKorn's placeholder timeout."""
+_MIN_OWN_WORKLOADS: Final = 2
+"""With fewer, the input's work has nobody to wait for, so it shows no price."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,11 +61,12 @@ class OrdinaryWork:
         names = [self._drawer.in_words(gang) for gang in self._drawer.largest_gangs if judge.obstacle(gang)]
         names += [self._drawer.in_words(gang) + beside for gang in stopped if not gang.is_service]
         names += [self._drawer.in_words(gang) for gang in stopped if gang.is_service]
-        if own is None:
-            return Effect(stopped=tuple(names), waits=_waits(self._starts, starts, is_own_work=False))
-        own_starts = _Play(own).all_at_once()
+        own_starts = {} if own is None else _Play(own).all_at_once()
         names = [*(name for name in self._own_starts if name not in own_starts), *names]
-        return Effect(stopped=tuple(names), waits=_waits(self._own_starts, own_starts, is_own_work=True))
+        waits = _waits(self._own_starts, own_starts, is_own_work=True)
+        if waits.workloads < _MIN_OWN_WORKLOADS:
+            waits = _waits(self._starts, starts, is_own_work=False)
+        return Effect(stopped=tuple(names), waits=waits)
 
     def _starts_under(self, judge: Judge) -> dict[int, int]:
         """Return when the work at each position of the workload starts, if it does."""

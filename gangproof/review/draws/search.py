@@ -26,7 +26,6 @@ _TIME_TO_KEEP: Final = 3 / 4
 """The share of the time left at that flaw which remains for shrinking, and for settings."""
 _MAX_FAILED_SEARCHES: Final = 3
 """One workload that stays undecided keeps the test from passing. A few more searches may still find a violation."""
-_TOO_MANY_ORDERS: Final = "there were too many orders of events to try them all"
 _PARTICULARS: Final = re.compile(r"\S*[\d/]\S*")
 """Names of gangs and numbers, in which two reasons of one kind differ."""
 
@@ -72,12 +71,12 @@ class Tally:
         self.tried.append(workload)
         for flaw in judgement.flaws:
             self.witnesses.setdefault(flaw, workload)
-        unknown = [result for result in judgement.results.values() if result.verdict is Verdict.UNKNOWN]
-        for result in unknown:
-            self.unknown[result.question].append(workload)
-        if unknown and not judgement.flaws:
+        for result in judgement.results.values():
+            if result.verdict is Verdict.UNKNOWN:
+                self.unknown[result.question].append(workload)
+        if not judgement.flaws and judgement.doubts:
             self.undecided.add(workload)
-            reason = _TOO_MANY_ORDERS if unknown[0].likely else unknown[0].summary
+            reason = judgement.doubts[0]
             self.reasons.setdefault(_kind_of(reason), []).append(reason)
 
 
@@ -117,7 +116,7 @@ def with_longer_searches(judge: Judge, tally: Tally) -> Tally:
     with time_share(1 / 2), contextlib.suppress(OutOfTime):
         for workload in sorted(undecided, key=lambda gangs: sum(gang.count for gang in gangs)):
             judgement = judge.after_longer_search(workload)
-            failures += any(result.verdict is Verdict.UNKNOWN for result in judgement.results.values())
+            failures += bool(judgement.doubts)
             if judgement.flaws or failures == _MAX_FAILED_SEARCHES:
                 break
     again = Tally()

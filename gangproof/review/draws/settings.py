@@ -65,7 +65,7 @@ class _Trial:
     flaw: Flaw
     """The flaw that the candidate is meant to remove."""
     effect: Effect | None
-    """None if the candidate leaves its witnesses as bad as they were, so that it is refuted anyway."""
+    """None if it was not played, as when the candidate leaves its witnesses as bad as they were."""
 
     @property
     def is_safe(self) -> bool:
@@ -178,11 +178,15 @@ class SettingsTrials:
         tally, effect = self._tally(candidate, judge, stop_at=tuple(Flaw)), self._effect(candidate, judge)
         return _Trial(candidate=candidate, judge=judge, tally=tally, flaw=self._flaw, effect=effect)
 
-    def _effect(self, candidate: _Candidate, judge: Judge) -> Effect:
-        own = None
-        if self._ordinary_work.has_own_work:
+    def _effect(self, candidate: _Candidate, judge: Judge) -> Effect | None:
+        """Return None if the input cannot take the changes while it has its own gangs."""
+        if not self._ordinary_work.has_own_work:
+            return self._ordinary_work.effect(judge, None)
+        try:
             plan = Plan(self._files, candidate.changes, self._remedies)
             own = self._files.changed(plan.edits, plan.additions).cluster
+        except InputError, Refused, NotEditable:
+            return None
         return self._ordinary_work.effect(judge, own)
 
     def _in_turn(self, waiting: deque[_Candidate]) -> Iterator[tuple[_Candidate, Judge, Tally]]:
