@@ -75,6 +75,12 @@ def _what_was_compared(found: Diffed) -> str:
     return f"This compares a model from before the change ({sides[0]}) with one from after it ({sides[1]}).{steps}"
 
 
+def _where(part: Difference) -> str:
+    """The reader knows neither the defaults nor the names of the scopes, so give values."""
+    values = part.point or part.new.parameters
+    return f"at {format_values(values)}" if values else "at the default values"
+
+
 def _tally_of_one(found: Difference) -> Tally:
     tally, facts = Tally(), set(facts_of(found))
     tally.counts.update(facts)
@@ -91,7 +97,7 @@ def _items(found: Diffed, tally: Tally, sentences: dict[Kind, str]) -> Iterator[
             example = tally.examples.get(Fact(kind, name))
             if example is None or _is_told_elsewhere(tally, kind, name):
                 continue
-            place = found.where(example) if tally.sets > 1 else ""
+            place = _where(example) if tally.sets > 1 else ""
             # With ranges, only the example of BETTER is certain.
             share = "" if kind is Kind.BETTER or not place else f" in {counts[name]:,} of {tally.sets:,} sets"
             where = f"{share}, for example {place}" if place else ""
@@ -146,7 +152,7 @@ def _one_run(found: Diffed, shown: str | None) -> Iterator[Block]:
 
 def _run(found: Diffed, part: Difference, trace: Trace, machine: Machine, parting: Parting | None) -> Iterator[Block]:
     if len(found.scopes) > 1:
-        yield f"This run is {found.where(part)}."
+        yield f"This run is {_where(part)}."
     if trace.story is not None:
         yield trace.story.setting()
     yield _steps(trace, machine) if trace.steps else "It fails in the initial state."

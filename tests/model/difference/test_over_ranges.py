@@ -150,7 +150,7 @@ def compare(old, new, only, monkeypatch):
     admitted = {result.name for one in alone for result in one.properties if result.outcome is Outcome.VIOLATED}
     rows = list(map(row_of, points, plain, strict=True))
     words = Counter(item for row in rows for item in row.items())
-    monkeypatch.setattr(symbolic, "_LEAST_WORK_FOR_CALLS", 1e9)
+    monkeypatch.setattr(symbolic, "_LEAST_WORK_OF_A_CHART", 1e9)
     for share in (1e9, 0):  # the diagrams never give up, or at once
         monkeypatch.setattr(census, "_DIAGRAMS_SHARE", share)
         found = gangproof.diff(old, new, only=only, **RANGES)
