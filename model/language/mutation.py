@@ -25,6 +25,7 @@ from model.language.machine.costs import priced
 from model.language.printing.statements import printed_write, wording_of_listing
 from model.language.printing.wording import Wording
 from model.language.python.errors import SpecError, definition, where
+from model.language.python.redirection import as_read
 from model.language.terms.amendments import is_rerun, redirected_helpers
 from model.language.terms.definitions import as_written, expressions_of, stage_of
 from model.language.terms.expressions import Const, Expr, Operand, Read, lift
@@ -38,8 +39,8 @@ from model.language.variations.guards import Fingerprint, Place, split_at, writt
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
-    from model.language.terms.components import Action
-
+    from model.language.python.redirection import as_read
+from model.language.terms.components import Action
 
 _CELL = re.compile(r" [-+]?= ")
 
@@ -163,7 +164,11 @@ def _run(
     if machine is not None and not is_rerun():
         machine._check_code(function, [each.name for each in machine.variables] if kind is Kind.ACTION else ())
     return record(
-        action.name, kind, lambda *_: function(**{name: known[name] for name in wanted}), action.symbols, machine
+        action.name,
+        kind,
+        lambda *_: as_read(function)(**{name: known[name] for name in wanted}),
+        action.symbols,
+        machine,
     )
 
 

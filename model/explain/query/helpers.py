@@ -9,6 +9,7 @@ from typing import Any
 
 from gangproof.runtime.signatures import signature_of
 from model.language import Const, Expr, Machine, PropertyKind
+from model.language.python.redirection import as_read
 from model.language.terms.expressions import lift
 from model.language.terms.tracing import Kind, record
 from model.language.terms.walking import walk
@@ -55,7 +56,7 @@ def call_helper(name: str, helper: Helper, arguments: Sequence[Expr]) -> Expr:
     except TypeError:
         parameters = ", ".join(signature_of(helper).parameters)
         raise QueryError(f"{name} takes ({parameters}), found {len(given)} arguments") from None
-    _, result = record(name, Kind.PROPERTY, lambda: lift(helper(*given)), ())
+    _, result = record(name, Kind.PROPERTY, lambda: lift(as_read(helper)(*given)), ())
     assert isinstance(result, Expr)
     return result
 

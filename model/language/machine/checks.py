@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import enum
 import inspect
-import itertools
 import math
 import re
 import typing
@@ -155,33 +154,6 @@ def check_action(machine: Machine, action: Action) -> None:
         inside = bound | {s.uid for s in (*update.binders, *(update.stage.bound if update.stage else ()))}
         for expr in (update.value, update.condition, *update.indices):
             check_expression(machine, action.name, expr, inside, update.at, action.updates)
-    _check_conflicts(machine, action)
-
-
-def _check_conflicts(machine: Machine, action: Action) -> None:
-    """Reject writes that clash in every instance. The engines detect the other clashes."""
-    plain = [u for u in action.updates if isinstance(u.condition, Const) and u.condition.raw]
-    for update in plain:
-        used = {id(i) for i in update.indices}
-        idle = [s for s in update.binders if id(s) not in used and len(machine.values(s.domain)) > 1]
-        if idle and not update.adds:
-            raise SpecError(
-                f"{action.name}: {update.variable.name} is written once for each {type(idle[0]).__name__}, "
-                "but a step can write a cell only once",
-                update.at,
-            )
-    for first, second in itertools.combinations(plain, 2):
-        same = (
-            first.variable is second.variable
-            and first.stage is second.stage
-            and all(x is y for x, y in zip(first.indices, second.indices, strict=True))
-        )
-        if same and not (first.adds and second.adds):
-            raise SpecError(
-                f"{action.name}: {first.variable.name} is written at line {first.at.line} and again here, but "
-                "a step can write a cell only once",
-                second.at,
-            )
 
 
 def check_expression(

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from model.language.machine import checks
 from model.language.python.errors import Location, SpecError, standing_at, where
 from model.language.python.marks import is_property_marked
+from model.language.python.redirection import as_read
 from model.language.terms import enabling, partial
 from model.language.terms.amendments import parameters_among, reader
 from model.language.terms.environments import Rerun
@@ -122,7 +123,7 @@ def levels_of_rank(machine: Machine, claim: Property, rank: FunctionType, at: Lo
     owner = f"the rank of {claim.name}"
     known = {parameter.name: parameter for parameter in claim.parameters}
     wanted = {name: known[name] for name in parameters_among(rank, list(known), f"{claim.name}, unlike its rank,")}
-    _, result = record(owner, Kind.PROPERTY, lambda: rank(**wanted), (), machine)
+    _, result = record(owner, Kind.PROPERTY, lambda: as_read(rank)(**wanted), (), machine)
     bound = frozenset(parameter.uid for parameter in claim.parameters)
     results = result if isinstance(result, tuple | list) and result else [result]
     for level in results:

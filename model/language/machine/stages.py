@@ -118,7 +118,7 @@ def _loop(frame: FrameType, domains: tuple[Any, ...], key: Any, is_taken: Any, *
     if len(domains) > 1 or isinstance(domains[0], range):
         raise SpecError("in_order() with a queue, key or where takes one sort or queue; nest the loops", where())
     begin_stage(current, frame, outer)
-    pick = _pick(current, domains[0], names[0], key, is_taken, is_reversed=is_reversed)
+    pick = pick_in_turn(current, domains[0], names[0], key, is_taken, is_reversed=is_reversed)
     inner = Stage((*outer.symbols, pick.turn), outer.at, (*outer.picks, pick))
     return _one_pass(current, frame, outer, inner, pick.element)
 
@@ -158,7 +158,7 @@ def begin_stage(current: Recording, frame: FrameType, loops: Stage | None) -> No
     current.begin(Stage(loops.symbols, line_of(frame), loops.picks) if loops else Stage((), line_of(frame)))
 
 
-def _pick(current: Recording, domain: Any, name: str, key: Any, is_taken: Any, *, is_reversed: bool) -> Pick:
+def pick_in_turn(current: Recording, domain: Any, name: str, key: Any, is_taken: Any, *, is_reversed: bool) -> Pick:
     """Write each element's place in the loop to a local variable."""
     if not all(each is None or callable(each) for each in (key, is_taken)):
         raise SpecError("in_order(): key and where are functions of an element, as in lambda j: size[j]", where())

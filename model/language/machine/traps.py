@@ -52,7 +52,10 @@ def check_code(
             )
     found = list(_codes(body, set(), None))
     for code, values in found:
-        _Code(code, values, scopes).check()
+        checked = _Code(code, values, scopes)
+        checked.check()
+        if checked.identity_test is not None:
+            body.__gangproof_needs_translation__ = checked.identity_test  # type: ignore[attr-defined]
     return found
 
 
@@ -170,6 +173,8 @@ class _Code:
         self.values = values
         self.instructions = bytecode.instructions(code)
         self.parameters = code.co_varnames[: code.co_argcount]
+        self.identity_test: tuple[str, Location] | None = None
+        """An ``is`` on a value of the state. Only the translation of plain Python gives that a meaning."""
 
     def check(self) -> None:
         """SpecError for the first trap."""
@@ -179,14 +184,14 @@ class _Code:
                 right = operand_before(self.instructions, i)
                 left = operand_before(self.instructions, right.start)
                 if any(self._is_of_the_state(a, b) or self._is_element(a) for a, b in ((left, right), (right, left))):
-                    raise SpecError(USE_EQUALITY, _location(each, self.code))
+                    self.identity_test = USE_EQUALITY, _location(each, self.code)
             elif (each.opname == "COMPARE_OP" and each.argval in ("==", "!=")) or each.opname == "CONTAINS_OP":
                 right = operand_before(self.instructions, i)
                 self._check_called(operand_before(self.instructions, right.start), each)
                 self._check_called(right, each)
             elif each.opname == "TEST_NONE":
                 if self._is_element(operand_before(self.instructions, i)) and not self._is_in(ast.Assert, each):
-                    raise SpecError(USE_IS_NONE, _location(each, self.code))
+                    self.identity_test = USE_IS_NONE, _location(each, self.code)
             elif each.opname == "TEST_TRUTH":
                 self._check_called(operand_before(self.instructions, i), each)
             elif each.opname == "POP_TOP":

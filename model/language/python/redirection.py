@@ -10,13 +10,28 @@ import contextlib
 import functools
 import threading
 from collections.abc import Callable, Iterable, Iterator
+from contextvars import ContextVar
 from types import CodeType, FunctionType
 from typing import Any, Final
+
+from model.language.python.errors import SpecError
 
 type Dispatch = Callable[[FunctionType, tuple[Any, ...], dict[str, Any]], object]
 
 BORROWING: Final = threading.RLock()
 """Held while the functions or names of a spec are not as its source has left them."""
+
+TRANSLATOR: Final = ContextVar[Callable[[Any], Any] | None]("what translates a function of the user", default=None)
+"""Set while a body is read as plain Python; see `model.language.translation`."""
+
+
+def as_read(function: Any) -> Any:
+    """Return what the language must call in place of a user's ``function``, in the body that is being read."""
+    if (translator := TRANSLATOR.get()) is not None:
+        return translator(function)
+    if (reason := getattr(function, "__gangproof_needs_translation__", None)) is not None:
+        raise SpecError(*reason)
+    return function
 
 
 @contextlib.contextmanager

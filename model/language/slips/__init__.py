@@ -7,6 +7,7 @@
 - `late_changes`: a Python value must not change after a body has read it.
 - `misread` and `uncalled`: Python must mean what the code seems to say.
 - `python_objects`: ``is None`` must not be applied to an element that depends on the state.
+- `simultaneous`: beside plain Python, the passes of a loop that happen at once must not depend on each other.
 - `chance`: no random number and no clock may go into the machine.
 - `declaring` and `outside_bodies`: the code that declares a machine must not apply ``is`` to a value of the state.
 - `trivial`: a property must depend on the state, and a step property on the step.
@@ -72,6 +73,10 @@ class Audit:
     cells: Cells = field(default_factory=Cells, kw_only=True)
     may_test_identity: bool = field(default=False, kw_only=True)
     """Whether a user's body or helper may run an ``is``. Only then are bodies traced, because that is slow."""
+    translated: frozenset[str] = field(default=frozenset(), kw_only=True)
+    """The names of the bodies that are read as plain Python."""
+    translated_lines: frozenset[Location] = field(default=frozenset(), kw_only=True)
+    """Those of ``reached`` that these bodies have run."""
     unwatched: dict[str, Location] = field(default_factory=dict, kw_only=True)
     """The bodies whose tracing was disturbed, by name."""
     wrong_tests: dict[int, declaring.Findings] = field(default_factory=dict, kw_only=True)
@@ -183,17 +188,21 @@ class Audit:
 
     def note_body(self, recording: Recording, sites: list[Site], result: object) -> None:
         """Record what a body has built, and what of that it has lost."""
+        if recording.is_translated:
+            self.translated |= {recording.name}
         self._found = None
         if not all(owner_of(site.call.code).is_shipped for site in sites):
             from model.language.slips.lost import unused_sites
 
-            lost = unused_sites(sites, recording.expressions(result))
+            # The translation builds expressions that it may not need, such as the value of a name after a branch.
+            lost = [] if recording.is_translated else unused_sites(sites, recording.expressions(result))
             self.lost += lost
             self._add(Notes(lost=frozenset(lost)), recording.name if recording.name in self._notes else None)
             running = {(id(code), offset): code for site in sites for code, offset in site.stack()}
-            self.reached.update(
-                Location(code.co_filename, line_at(code, offset)) for (_, offset), code in running.items()
-            )
+            lines = {Location(code.co_filename, line_at(code, offset)) for (_, offset), code in running.items()}
+            self.reached |= lines
+            if recording.is_translated:
+                self.translated_lines |= lines
 
     def warnings(self, machine: Machine) -> tuple[str, ...]:
         """Return one message for each suspicious line that is not marked as intended."""
@@ -229,6 +238,7 @@ class Audit:
             misread,
             outside_bodies,
             python_objects,
+            simultaneous,
             trivial,
             uncalled,
             undeclared,
@@ -247,13 +257,16 @@ class Audit:
         yield from undeclared.findings(self, machine)
         for file in names.files.values():
             for node in file.nodes():
-                for rule in (dead_code.findings, misread.findings, python_objects.findings, uncalled.findings):
+                for rule in (dead_code.findings, misread.findings, uncalled.findings):
                     for place, problem in rule(node, file, self.reached):
                         yield Location(file.source.file, place.lineno), problem
+                for place, problem in python_objects.findings(node, file, self.translated_lines):
+                    yield Location(file.source.file, place.lineno), problem
         yield from outside_bodies.findings(machine, names)
         for found in self.wrong_tests.values():
             yield from found.items()
         yield from late_changes.findings(machine, names)
         yield from chance.findings(self, names)
         yield from lost.findings(self.lost, names)
+        yield from simultaneous.findings(machine)
         yield from trivial.findings(machine, names)

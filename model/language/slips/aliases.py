@@ -33,6 +33,8 @@ _ENDS_OF_STATEMENTS = ("STORE_", "POP_TOP", "FOR_ITER", "TEST_", "JUMP")
 
 def note_aliases(recording: Recording, frame: FrameType) -> None:
     """Record the second names that outlive the open stage, which ``frame`` is ending."""
+    if recording.is_translated:  # a name then holds the value that the variable had
+        return
     frames = list(_running(frame))
     finder = _Finder(recording, frames)
     for depth, each in enumerate(frames):

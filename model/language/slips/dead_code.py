@@ -32,8 +32,6 @@ def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findin
         case ast.For(body=[*_, last]) if isinstance(way_out := _way_out(last), ast.Return | ast.Break):
             if not any(isinstance(each, ast.Continue) for each in nodes_in(node)):
                 yield way_out, f"this ends the loop of line {node.lineno} in its first round"
-        case ast.Match(subject=subject, cases=cases) if file.is_symbolic(subject):
-            yield cases[0].pattern, f"match cannot see the value of {quoted(subject)}; use ite() or when()"
         case ast.Expr(value=value) if _is_stray(value) and not isinstance(file.source.parents[node], ast.Module):
             yield node, f"{quoted(value)} stands alone, so it has no effect; continue a line inside parentheses"
         case ast.Expr(value=value) if file.is_iterator(value):

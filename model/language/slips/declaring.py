@@ -26,6 +26,7 @@ from model.language.python.errors import Location, line_of, user_frame
 from model.language.python.watching import Tracer
 from model.language.terms.environments import Environment
 from model.language.terms.identity import is_users_identity_test, mistake_outside_bodies, needs_watching
+from model.language.terms.tracing import OPEN
 
 type Findings = dict[Location, str]
 
@@ -74,7 +75,7 @@ class _Watch:
             frame.f_trace_opcodes = False
 
     def _on_call(self, frame: FrameType, _event: str, _argument: object) -> Tracer | None:
-        if not needs_watching(frame):
+        if OPEN.recording is not None or not needs_watching(frame):  # a body with such a test is translated
             return None
         stack.trace_instructions(frame, self._on_event)
         return self._on_event

@@ -27,10 +27,13 @@ from model.language.terms.identity import USE_IS_NONE
 _IDENTITY_TESTS: Final = (operator.is_, operator.is_not, operator.is_none, operator.is_not_none)
 
 
-def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
+def findings(node: ast.AST, file: File, translated: Collection[Location]) -> Findings:
     """Yield the places in ``node`` itself, not in its children, with their problems."""
     tested = _tested_for_none(node, file)
     if tested is not None and _is_element(tested, file):
+        lines = range(tested.lineno, (getattr(node, "end_lineno", None) or tested.lineno) + 1)
+        if any(Location(file.source.file, line) in translated for line in lines):
+            return
         if not any(isinstance(each, ast.Assert) for each in file.source.ancestors(node)):
             yield tested, f"{quoted(tested)} is never Python's None, because {USE_IS_NONE}"
 

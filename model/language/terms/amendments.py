@@ -28,7 +28,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from gangproof.runtime.signatures import signature_of
 from model.language.python.errors import SpecError, definition, where
-from model.language.python.redirection import BORROWING, copy_of, redirected
+from model.language.python.redirection import BORROWING, as_read, copy_of, redirected
 from model.language.terms.environments import Environment
 from model.language.terms.types import WIDER_ENUMS
 
@@ -264,7 +264,7 @@ def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[s
 def _call(target: Replacement | FunctionType, /, *arguments: Any, **keywords: Any) -> object:
     """Call a link of the chain with the arguments that were meant for the helper."""
     if isinstance(target, FunctionType):
-        return target(*arguments, **keywords)
+        return as_read(target)(*arguments, **keywords)
     return _run_as_declared(target, _own_arguments(target, arguments, keywords))
 
 
@@ -294,7 +294,8 @@ def _run_as_declared(replacement: Replacement, call: inspect.BoundArguments) -> 
     # Once it has run, the old values are in the machine. A body that is read again has itself set the names back.
     if rebound and not environment.has_run and not is_rerun():
         raise _changed_name(replacement, rebound[0].name)
-    result = environment.run(lambda: replacement.function(*call.args, **call.kwargs))
+    as_read(replacement.written)  # the copy does not say whether the core can read it
+    result = environment.run(lambda: as_read(replacement.function)(*call.args, **call.kwargs))
     if rebound and isinstance(result, GeneratorType | FunctionType):  # these would read the new values later
         raise _changed_name(replacement, rebound[0].name)
     return result

@@ -10,6 +10,7 @@ import ast
 import contextlib
 import enum
 import itertools
+import linecache
 import operator
 from collections.abc import Callable
 from types import CodeType, FrameType, FunctionType
@@ -17,7 +18,9 @@ from typing import Any, Final
 
 from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode, stack
-from model.language.python.errors import LANGUAGE, Location, SpecError, definition, line_of, nodes_at
+from model.language.python.errors import LANGUAGE, Location, SpecError, definition, is_diagnostic, line_of, nodes_at
+from model.language.python.marks import INTENDED
+from model.language.python.origins import ORIGINS
 from model.language.python.redirection import BORROWING, code_of
 from model.language.python.watching import Watch
 from model.language.terms.expressions import Expr
@@ -96,8 +99,8 @@ def _mistake(frame: FrameType) -> str | None:
     for value, other in zip(pair, reversed(pair), strict=True):
         if _may_equal(value, other):
             return USE_EQUALITY
-        if other is None and _is_required_element(value, frame):
-            return f"{USE_IS_NONE}. If the argument is optional, annotate it with '| None'"
+        if other is None and _asks_for_element(value, frame):
+            return USE_IS_NONE
     return None
 
 
@@ -132,15 +135,32 @@ def _may_equal(value: Any, other: object) -> bool:
     return issubclass(kind, NoPythonValue | int | str)
 
 
-def _is_required_element(value: object, frame: FrameType) -> bool:
-    """Whether ``value`` is an element that depends on the state, and an argument of a helper that takes no None."""
+def _asks_for_element(value: object, frame: FrameType) -> bool:
+    """Whether ``value is None`` asks about an element that depends on the state.
+
+    It may instead ask whether a helper got an optional argument, or whether the spec has declared a variable.
+    """
+    from model.language.data.base import Handle
     from model.language.terms.indexing import ComputedElement
 
+    if not isinstance(value, ComputedElement) or not value._may_be_none:
+        return False
     code = frame.f_code
     parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
-    if not issubclass(type(value), ComputedElement) or all(frame.f_locals.get(p) is not value for p in parameters):
-        return False
+    names = [name for name in parameters if frame.f_locals.get(name) is value]
+    if not names:
+        at = line_of(frame)
+        is_accepted = is_diagnostic(at, ast.Assert) or INTENDED.search(linecache.getline(at.file, at.line))
+        return ORIGINS.get() is not None and not isinstance(value, Handle) and not is_accepted
     header = definition(code)
     functions = (node for node in nodes_at(header) if isinstance(node, ast.FunctionDef | ast.Lambda))
-    signatures = [ast.unparse(function.args) for function in functions if function.lineno == header.line]
-    return bool(signatures) and not any("None" in text or "Optional" in text for text in signatures)
+    signatures = [function.args for function in functions if function.lineno == header.line]
+    return bool(signatures) and not any(name in _with_none_as_default(found) for found in signatures for name in names)
+
+
+def _with_none_as_default(signature: ast.arguments) -> list[str]:
+    positional = zip(reversed(signature.posonlyargs + signature.args), reversed(signature.defaults), strict=False)
+    pairs = (*positional, *zip(signature.kwonlyargs, signature.kw_defaults, strict=True))
+    return [
+        parameter.arg for parameter, default in pairs if isinstance(default, ast.Constant) and default.value is None
+    ]

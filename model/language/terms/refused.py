@@ -5,34 +5,18 @@ The operators are hidden from type checkers, so that they report such uses too.
 
 from __future__ import annotations
 
-import linecache
-import re
 import sys
-from types import FrameType
 from typing import TYPE_CHECKING, NoReturn
 
 from gangproof.runtime.owners import owner_of
-from model.language.python import bytecode
-from model.language.python.errors import SpecError, precedence_hint, spec_line, user_frame, where
+from model.language.python.errors import SpecError, precedence_hint, spec_line, where
 from model.language.terms import lookups
 from model.language.terms.attributes import Symbolic
 
 _NO_TRUTH = (
-    "an expression has no truth value while the spec is read. Instead of if/and/or/not, 'in', 0 < x < k or a filter "
-    "in a generator, use require(), ite(), when(), all_(), any_(), among(), implies() or & | ~"
+    "an expression has no truth value here. Python's if, and, or, not, in, min and max work on the state only in an "
+    "action, a property, or a function of your own that they call. Elsewhere, use & | ~, ite(), min_() or max_()"
 )
-
-
-def _compared_by(frame: FrameType) -> str | None:
-    """``min`` or ``max`` if ``frame`` is calling it right now."""
-    instructions, i = bytecode.executing(frame)
-    line, end, start, stop = instructions[i].positions
-    if line is None or start is None or stop is None:
-        return None
-    # Positions count bytes of the line.
-    text = linecache.getline(frame.f_code.co_filename, line).encode()[start : stop if line == end else None]
-    called = re.match(r"(?:builtins\.)?(min|max)\s*\(", text.decode(errors="replace"))
-    return called[1] if called is not None else None
 
 
 class NoPythonValue(Symbolic):
@@ -46,13 +30,6 @@ class NoPythonValue(Symbolic):
     """The same for ``<``, ``<=``, ``>`` and ``>=``."""
 
     def __bool__(self) -> bool:
-        name = _compared_by(user_frame(sys._getframe(1)))
-        if name is not None:
-            raise SpecError(
-                f"{self!r}: an expression has no truth value while the spec is read, so Python's {name}() cannot "
-                f"compare it; of two values write {name}_(a, b), over all elements {name}_(... for a in App)",
-                where(),
-            )
         raise SpecError(f"{self!r}: {_NO_TRUTH}{precedence_hint(where())}", where())
 
     def __hash__(self) -> int:

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import ast
 import enum
+import itertools
+import operator
 import sys
 import threading
 from collections.abc import Callable, Iterator
@@ -18,8 +20,9 @@ from model.language.python.bytecode import line_at
 from model.language.python.discarded import check_statements
 from model.language.python.errors import ERRORS, Location, SpecError, explained, raised_at, where
 from model.language.python.origins import ORIGINS, STAGE, Origins, Site, current_site
-from model.language.terms.amendments import reader, redirected_helpers
-from model.language.terms.expressions import Expr, Symbol, read_here
+from model.language.python.redirection import TRANSLATOR, as_read
+from model.language.terms.amendments import is_rerun, reader, redirected_helpers
+from model.language.terms.expressions import Const, Expr, Symbol, read_here
 from model.language.terms.identity import call_checked
 from model.language.terms.sizes import SET_ASIDE
 from model.language.terms.walking import conjunction, unused_name, walk
@@ -185,10 +188,17 @@ class Recording:
     """The arguments of replaced helpers, which count as used."""
     ended: list[Symbol] = field(default_factory=list, kw_only=True)
     """The variables of the loops that have ended."""
+    is_translated: bool = field(default=False, kw_only=True)
+    """Whether the body is read as plain Python; see `model.language.translation`."""
     _names: set[str] = field(default_factory=set)
     _labels: set[str] = field(default_factory=set, kw_only=True)
     _first_update: int = 0
     _fixed: tuple[int, int] = (0, 0)
+
+    @property
+    def has_open_writes(self) -> bool:
+        """Whether the open stage has any write."""
+        return bool(self.pending) or len(self.updates) > self._first_update
 
     def unique(self, name: str) -> str:
         """Reserve ``name`` for a local value, with a number if the body or the machine has that name already."""
@@ -313,21 +323,68 @@ OPEN = _Open()
 def record(
     name: str, kind: Kind, body: Any, arguments: tuple[Symbol, ...], machine: Machine | None = None
 ) -> tuple[Recording, object]:
-    """Run ``body`` on ``arguments``, and return its recording and result. Any exception becomes a SpecError."""
+    """Run ``body`` on ``arguments``, and return its recording and result. Any exception becomes a SpecError.
+
+    A body that the core does not accept as it stands runs again, translated from plain Python.
+    """
     machine = None if machine is None else reader(machine)
-    recording = Recording(name, kind, arguments, machine=machine, stages=[Stage((), where())])
+
+    def run(finish: Callable[[Recording], None]) -> tuple[Recording, object]:
+        return _record(name, kind, body, arguments, machine, finish)
+
+    try:
+        return run(_check_writes)
+    except SpecError as error:
+        refusal = error
+    from model.language.translation.bodies import record_translated
+
+    was_core = is_rerun() and machine is not None and name not in machine._audit.translated
+    return record_translated(run, refusal, was_core=was_core)
+
+
+def _check_writes(recording: Recording) -> None:
+    """Reject writes that clash in every instance. The engines detect the other clashes."""
+    plain = [u for u in recording.updates if isinstance(u.condition, Const) and u.condition.raw]
+    for update in plain:
+        idle = [symbol for symbol in update.binders if all(symbol is not index for index in update.indices)]
+        if idle and not update.adds and recording.machine is not None:
+            if any(type(s) in recording.machine.sorts and len(recording.machine.values(s.domain)) > 1 for s in idle):
+                raise SpecError(f"{update.variable.name} is written once for each {type(idle[0]).__name__}", update.at)
+    for first, second in itertools.combinations(plain, 2):
+        is_same_cell = first.variable is second.variable and all(
+            map(operator.is_, first.indices, second.indices, strict=True)
+        )
+        if is_same_cell and first.stage is second.stage and not (first.adds and second.adds):
+            raise SpecError(f"{first.variable.name} is written at line {first.at.line} and again here", second.at)
+
+
+def _record(
+    name: str,
+    kind: Kind,
+    body: Any,
+    arguments: tuple[Symbol, ...],
+    machine: Machine | None,
+    finish: Callable[[Recording], None],
+) -> tuple[Recording, object]:
+    """Run ``body`` once. ``finish`` gets the complete recording, and may reject or rewrite it."""
+    is_translated = TRANSLATOR.get() is not None
+    recording = Recording(
+        name, kind, arguments, machine=machine, stages=[Stage((), where())], is_translated=is_translated
+    )
     origins, errors = Origins(sys._getframe()), list[SpecError]()
     tokens = ORIGINS.set(origins), ERRORS.set(errors), STAGE.set(recording.stages[0])
     try:
         OPEN.recording = recording
         with redirected_helpers() as recording.passed:
-            result = _run(name, lambda: body(*arguments), machine)
+            result = _run(name, lambda: as_read(body)(*arguments), machine)
         for each in errors:
             if each.was_caught:
                 raise SpecError(f"{each.message} (the spec caught this error, and went on)", each.at)
         recording.finish()
         recording.attribute(origins.sites)
-        check_statements(origins.sites, recording.expressions(result))
+        if not is_translated:
+            check_statements(origins.sites, recording.expressions(result))
+        finish(recording)
         if machine is not None:
             machine._audit.note_body(recording, origins.sites, result)
     except SpecError:
@@ -347,10 +404,10 @@ def record(
 
 
 def _run(name: str, body: Callable[[], object], machine: Machine | None) -> object:
-    if machine is None or not machine._audit.may_test_identity:
+    if machine is not None and not machine._audit.may_test_identity:
         return body()
     result, is_complete = call_checked(body)
-    if not is_complete:
+    if machine is not None and not is_complete:
         machine._audit.unwatched[name] = where()
     return result
 

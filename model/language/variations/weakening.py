@@ -9,6 +9,7 @@ from types import FunctionType
 from model.language.machine import checks
 from model.language.machine.machine import Machine
 from model.language.python.errors import SpecError, where
+from model.language.python.redirection import as_read
 from model.language.terms.amendments import is_rerun, parameters_among, reader
 from model.language.terms.expressions import Expr, Op, Operand, Quantified, Symbol, implies
 from model.language.terms.fairness import Fairness
@@ -29,7 +30,7 @@ def weakened(machine: Machine, claim: Property, unless: Callable[..., Operand]) 
     known = _named_symbols(claim)
     wanted = {name: known[name] for name in parameters_among(unless, list(known), claim.name)}
     kind = Kind.STEP if claim.kind is PropertyKind.STEP else Kind.PROPERTY
-    _, result = record(claim.name, kind, lambda: boolean(unless(**wanted), "unless"), (), machine)
+    _, result = record(claim.name, kind, lambda: boolean(as_read(unless)(**wanted), "unless"), (), machine)
     assert isinstance(result, Expr)
     bound = frozenset(each.uid for each in claim.parameters)
     inner = {each.uid for each in wanted.values()} - bound

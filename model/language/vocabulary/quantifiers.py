@@ -45,8 +45,14 @@ def _of_one_generator[F: Callable[..., Expr]](quantifier: F) -> F:
     return checked  # type: ignore[return-value]
 
 
+class Cases(list[tuple[tuple[Symbol, ...], object]]):
+    """The values of a generator that the translation of plain Python has run already."""
+
+
 def cases_of(word: str, generator: object) -> list[tuple[tuple[Symbol, ...], object]]:
     """Return the values of a generator or a list, each with the symbols that it ranges over."""
+    if isinstance(generator, Cases):
+        return generator
     at = where()
     if isinstance(generator, list | tuple):
         generator = (each for each in generator)

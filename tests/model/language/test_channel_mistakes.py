@@ -92,16 +92,6 @@ def message_received_under_a_condition() -> None:
             s.line.receive(app=a)  # ERR
 
 
-@mistakes("bag is received from at line", "one message per channel")
-def two_messages_received() -> None:
-    s = rich()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.bag.receive(app=a)
-        s.bag.receive(color=Color.RED)  # ERR
-
-
 @mistakes("line.send() inside a for statement over App: the order of the messages is undefined")
 def queue_filled_in_a_loop() -> None:
     s = rich()
@@ -110,26 +100,6 @@ def queue_filled_in_a_loop() -> None:
     def act() -> None:
         for a in App:
             s.line.send(color=Color.RED, app=a, size=1)  # ERR
-
-
-@mistakes("line is read after it was written at line")
-def channel_read_after_a_send() -> None:
-    s = rich()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.line.send(color=Color.RED, app=a, size=1)
-        require(~s.line.is_full())  # ERR
-
-
-@mistakes("line is read after it was written at line")
-def channel_received_after_a_send() -> None:
-    s = rich()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.line.send(color=Color.RED, app=a, size=1)
-        s.line.receive()  # ERR
 
 
 @mistakes("a message of line has no field colour; it has color, app, size")

@@ -14,44 +14,6 @@ mistakes = Mistakes()
 # ---- sets
 
 
-@mistakes("'in' has no meaning in a spec", "waiting.contains(...)")
-def in_a_set() -> None:
-    s = rich()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(a in s.waiting for a in App)  # ERR
-
-
-@mistakes("waiting has no elements while the spec is read; iterate over App")
-def loop_over_a_set() -> None:
-    s = rich()
-
-    @s.m.action
-    def act() -> None:
-        for a in s.waiting:  # ERR
-            s.waiting.discard(a)
-
-
-@mistakes("write waiting.size()")
-def length_of_a_set() -> None:
-    s = rich()
-
-    @s.m.always
-    def claim() -> Expr:
-        return len(s.waiting) < 2  # ERR
-
-
-@mistakes("has no truth value")
-def truth_of_a_set() -> None:
-    s = rich()
-
-    @s.m.action
-    def act(a: App) -> None:
-        if s.waiting:  # ERR
-            s.waiting.add(a)
-
-
 @mistakes("waiting.add() takes an element of App, found n, which is an element of Node")
 def element_of_another_sort() -> None:
     s = rich()
@@ -117,26 +79,6 @@ def set_that_is_only_a_name() -> None:
         s.waiting.add(a)
 
 
-@mistakes("waiting is read after it was written")
-def set_read_after_it_was_written() -> None:
-    s = rich()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.waiting.add(a)
-        require(s.waiting.size() < 2)  # ERR
-
-
-@mistakes("waiting is written at line", "only once")
-def element_added_twice() -> None:
-    s = rich()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.waiting.add(a)
-        s.waiting.discard(a)  # ERR
-
-
 @mistakes("writing waiting is allowed only in an action")
 def set_changed_in_a_property() -> None:
     s = rich()
@@ -172,28 +114,6 @@ def set_of_a_name_that_is_taken() -> None:
 
 
 # ---- elements
-
-
-@mistakes("'is' compares Python objects")
-def element_is_none() -> None:
-    s = rich()
-    place = s.place
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(place[a] is None)  # ERR
-        s.holder.next = a
-
-
-@mistakes("'is' compares Python objects")
-def holder_is_not_none() -> None:
-    s = rich()
-    holder = s.holder
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(holder is not None)  # ERR
-        s.holder.next = a
 
 
 @mistakes("holder takes an element of App, found n, which is an element of Node")
@@ -241,16 +161,6 @@ def holder_that_is_only_a_name() -> None:
     def act(a: App) -> None:
         holder = a  # ERR  # noqa: F841
         s.waiting.add(a)
-
-
-@mistakes("place is read after it was written")
-def place_read_after_it_was_written() -> None:
-    s = rich()
-
-    @s.m.action
-    def act(a: App, n: Node) -> None:
-        s.place[a] = n
-        require(s.place[a] == n)  # ERR
 
 
 @mistakes("holder.next is assigned, it cannot be read")

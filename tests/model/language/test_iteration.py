@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from model.language import Expr, all_, any_, choose, count_, max_, min_, require, sum_
+from model.language import Expr, all_, any_, choose, max_, min_, require, sum_
 from model.language.terms.expressions import Quantified
 from tests.helpers.model.mistakes import App, Ghost, Mistakes, Node, check_mistake, small
 
@@ -14,27 +14,7 @@ NOT_CLOSED = "this generator over App is not closed by sum_"
 ONE_GENERATOR = "takes one generator over sorts"
 
 
-@mistakes(NO_ELEMENTS)
-def list_of_a_sort() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        for b in list(App):  # ERR
-            s.ready[b] = True
-
-
-@mistakes(NO_ELEMENTS)
-def sorted_sort() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        for b in sorted(App):  # ERR
-            s.ready[b] = True
-
-
-@mistakes(NO_ELEMENTS)
+@mistakes("order of the elements")
 def enumerated_sort() -> None:
     s = small()
 
@@ -44,7 +24,7 @@ def enumerated_sort() -> None:
             s.tasks[b] = i
 
 
-@mistakes("has no elements while the spec is read")
+@mistakes("order of the elements")
 def zipped_sorts() -> None:
     s = small()
 
@@ -54,17 +34,17 @@ def zipped_sorts() -> None:
             s.held[a, n] = 1
 
 
-@mistakes(NO_ELEMENTS)
+@mistakes("order of the elements")
 def unpacked_in_a_list() -> None:
     s = small()
 
     @s.m.always
     def claim() -> Expr:
-        everyone = [*App]  # ERR
-        return s.ready[everyone[0]]
+        everyone = [*App]
+        return s.ready[everyone[0]]  # ERR
 
 
-@mistakes(NO_ELEMENTS)
+@mistakes("cannot spread")
 def unpacked_in_a_call() -> None:
     s = small()
 
@@ -73,7 +53,7 @@ def unpacked_in_a_call() -> None:
         return max(*App)  # ERR
 
 
-@mistakes(NO_ELEMENTS)
+@mistakes("order of the elements")
 def unpacked_in_an_assignment() -> None:
     s = small()
 
@@ -83,41 +63,13 @@ def unpacked_in_an_assignment() -> None:
         return s.ready[first] & s.ready[second]
 
 
-@mistakes(NO_ELEMENTS)
-def mapped_sort() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all(map(lambda a: s.ready[a], App))  # ERR
-
-
-@mistakes(NO_ELEMENTS)
+@mistakes("order of the elements")
 def iter_and_next() -> None:
     s = small()
 
     @s.m.always
     def claim() -> Expr:
         return s.ready[next(iter(App))]  # ERR
-
-
-@mistakes("len(App) is not known while the spec is read", "the spec's own parameter")
-def length_of_a_sort() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return count_(s.ready[a] for a in App) < len(App)  # ERR
-
-
-@mistakes("'in App' has no meaning")
-def element_in_a_sort() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(a in App)  # ERR
-        s.ready[a] = True
 
 
 @mistakes("App[...] has no meaning", "elements are not numbered")
@@ -129,124 +81,23 @@ def numbered_element() -> None:
         s.ready[App[0]] = True  # ERR
 
 
-@mistakes(NO_ELEMENTS)
-def reversed_sort() -> None:
-    s = small()
-
-    @s.m.action
-    def act() -> None:
-        for a in reversed(App):  # ERR
-            s.ready[a] = True
-
-
-@mistakes("a list, set or dict over App would have one element")
-def list_comprehension() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum([s.tasks[a] for a in App]) <= 3  # ERR
-
-
-@mistakes("a list, set or dict over App would have one element")
-def set_comprehension() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return {s.tasks[a] for a in App} == {0}  # ERR
-
-
-@mistakes("a list, set or dict over App would have one element")
+@mistakes("depend on the state, so only")
 def dict_comprehension() -> None:
     s = small()
 
-    @s.m.always
+    @s.m.always  # ERR
     def claim() -> Expr:
-        return {a: s.tasks[a] for a in App}  # ERR
+        return {a: s.tasks[a] for a in App}
 
 
-@mistakes(NOT_CLOSED, "built-in sum")
-def built_in_sum() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum(s.tasks[a] for a in App) <= 3  # ERR
-
-
-@mistakes(NOT_CLOSED)
-def built_in_max() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return max(s.tasks[a] for a in App) <= 3  # ERR
-
-
-@mistakes(NOT_CLOSED)
-def built_in_min() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return min((s.tasks[a] for a in App), default=0) <= 3  # ERR
-
-
-@mistakes(NOT_CLOSED)
-def built_in_any() -> None:
-    s = small()
-
-    @s.m.action
-    def act() -> None:
-        require(any(s.ready[a] for a in App))  # ERR
-        s.clock.next = 1
-
-
-@mistakes(NOT_CLOSED)
-def built_in_all() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all(s.ready[a] for a in App)  # ERR
-
-
-@mistakes(NOT_CLOSED)
+@mistakes("order of the elements")
 def generator_made_a_list() -> None:
     s = small()
 
     @s.m.always
     def claim() -> Expr:
-        values = list(s.ready[a] for a in App)  # ERR
-        return values[0]
-
-
-@mistakes(NOT_CLOSED)
-def built_in_sum_inside_sum_() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum_(sum(s.held[a, n] for a in App) for n in Node) <= 3  # ERR
-
-
-@mistakes(NOT_CLOSED)
-def built_in_any_inside_all_() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(any(s.held[a, n] == 1 for a in App) for n in Node)  # ERR
-
-
-@mistakes("this generator over Node is not closed by sum_")
-def wrapped_generator() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum_(v for v in (s.capacity[n] for n in Node)) <= 3  # ERR
+        values = list(s.ready[a] for a in App)
+        return values[0]  # ERR
 
 
 @mistakes("claim must return a boolean expression, found <generator")
@@ -258,7 +109,7 @@ def generator_never_closed() -> None:
         return (s.ready[a] for a in App)
 
 
-@mistakes("expected an expression", "<generator")
+@mistakes("a generator is always true")
 def generator_handed_to_require() -> None:
     s = small()
 
@@ -266,25 +117,6 @@ def generator_handed_to_require() -> None:
     def act() -> None:
         require(s.ready[a] for a in App)  # ERR
         s.clock.next = 1
-
-
-@mistakes("has no truth value while the spec is read", "a filter in a generator")
-def generator_with_a_filter() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum_(s.tasks[a] for a in App if s.ready[a]) <= 3  # ERR
-
-
-@mistakes("sum_: this generator over a sort", "0 values")
-def generator_that_python_filters_empty() -> None:
-    s = small()
-    strict = False
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum_(s.tasks[a] for a in App if strict) <= 3  # ERR
 
 
 @mistakes("more than 1,000")
@@ -296,7 +128,7 @@ def generator_over_a_huge_range() -> None:
         return all_(s.clock != k for k in range(10**9))  # ERR
 
 
-@mistakes("at least one value")
+@mistakes("needs a default")
 def minimum_of_an_empty_range() -> None:
     s = small()
 
@@ -323,7 +155,7 @@ def quantifier_over_a_sort() -> None:
         return sum_(App) <= 3  # ERR
 
 
-@mistakes(f"any_ {ONE_GENERATOR}")
+@mistakes("has been used before")
 def generator_used_twice() -> None:
     s = small()
 
@@ -333,29 +165,17 @@ def generator_used_twice() -> None:
         return any_(readies) & any_(readies)  # ERR
 
 
-@mistakes("a for statement over App writes for all elements and belongs in an action", "use sum_")
+@mistakes("'yield' cannot")
 def generator_function() -> None:
     s = small()
 
     def values() -> object:
-        for a in App:  # ERR
-            yield s.tasks[a]
+        for a in App:
+            yield s.tasks[a]  # ERR
 
     @s.m.always
     def claim() -> Expr:
         return sum_(values()) <= 3
-
-
-@mistakes("a for statement over App writes for all elements and belongs in an action")
-def for_statement_in_a_property() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        total = 0
-        for a in App:  # ERR
-            total = total + s.tasks[a]
-        return total <= 3
 
 
 @mistakes("a for statement over App writes for all elements and belongs in an action")
@@ -365,13 +185,13 @@ def for_statement_outside_any_body() -> None:
         s.m.constant("c", App, [1, 2])
 
 
-@mistakes("a for statement over App writes for all elements and belongs in an action")
+@mistakes("must not write")
 def for_statement_in_a_helper_of_a_generator() -> None:
     s = small()
 
     def helper(n: Node) -> Expr:
-        for a in App:  # ERR
-            s.held[a, n] = 0
+        for a in App:
+            s.held[a, n] = 0  # ERR
         return s.clock
 
     @s.m.action
@@ -380,7 +200,7 @@ def for_statement_in_a_helper_of_a_generator() -> None:
         s.busy.next = True
 
 
-@mistakes("left early")
+@mistakes("order of the elements")
 def break_in_a_for_statement() -> None:
     s = small()
 
@@ -391,7 +211,7 @@ def break_in_a_for_statement() -> None:
             break
 
 
-@mistakes("left early")
+@mistakes("order of the elements")
 def return_in_a_for_statement() -> None:
     s = small()
 
@@ -413,18 +233,18 @@ def exception_in_a_for_statement() -> None:
             s.tasks[a] = 3 // nodes  # ERR
 
 
-@mistakes("left early")
+@mistakes("'try' cannot")
 def exception_in_a_for_statement_that_is_caught() -> None:
     s = small()
 
     @s.m.action
     def act() -> None:
         try:
-            for a in App:  # ERR
+            for a in App:
                 s.ready[a] = True
                 raise LookupError
         except LookupError:
-            pass
+            pass  # ERR
 
 
 @mistakes("Ghost is not declared in this machine")

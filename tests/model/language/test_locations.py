@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from model.language import Expr, SpecError, all_, require, sum_
+from model.language import Expr, SpecError, require, sum_
 from tests.helpers.model.mistakes import App, Mistakes, Node, State, check_mistake, marked_line, small
 
 mistakes = Mistakes()
@@ -51,19 +51,6 @@ def value_in_the_line_below() -> None:
     def act(a: App) -> None:
         s.tasks[a] = (  # ERR
             State.NEW
-        )
-
-
-@mistakes("has no truth value")
-def condition_over_lines() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(
-            s.ready[a]  # ERR
-            and s.busy
-            for a in App
         )
 
 

@@ -24,7 +24,7 @@ class Phase(enum.Enum):
 class Marker(enum.Enum):
     UNSET = 0
 weights, counts = iter([4, 1]), [0]
-def can_start(j): return j == j
+def can_start(j): return any_(k != j for k in Job)
 """
 SPEC = """
 def design():
@@ -47,6 +47,21 @@ MODULES = {"sibling": "own_rules", "subfolder": "own_library.rules"}
 PLACES = ("body", "nested helper", "sibling", "subfolder", "specs")
 
 MISTAKES = [
+    "while held[j] < 2:\n    held[j] += 1",
+    "j.held = 1",
+    "counts[0] += 1\nheld[j] = counts[0]",
+    "held[j] == 1",
+    "can_start(j)",
+    "held[j] = len(str(j))",
+    "for k in Job:\n    held[k] = next(weights)",
+    "for k in Job:\n    held[k] = random.randint(0, 3)",
+    "has_room = free > 0\nheld[j] = 1",
+    "if Phase.NEW == 'NEW':\n    held[j] = 1",
+    "before = free\nfree.next = 0\nthen()\nheld[j] = before",
+    "require(phase[j] == (Phase.NEW or Phase.DONE))",
+    "require(any_(implies(held[k] > 0, phase[k] == Phase.NEW) for k in Job))",
+]
+RIGHT = [
     "if held[j] < 2:\n    held[j] = 2",
     "require(held[j] < 2 and free > 0)",
     "held[j] = 1 if free > 0 else 2",
@@ -62,20 +77,6 @@ MISTAKES = [
     "held[j] = ite(operator.is_(phase[j], Phase.DONE), 1, 0)",
     "def both(a, b):\n    return b if a is True else a & b\nrequire(both(free > 0, held[j] < 2))",
     "held[j] = ite(holder is None, 1, 0)",
-    "j.held = 1",
-    "counts[0] += 1\nheld[j] = counts[0]",
-    "held[j] == 1",
-    "can_start(j)",
-    "held[j] = len(str(j))",
-    "for k in Job:\n    held[k] = next(weights)",
-    "for k in Job:\n    held[k] = random.randint(0, 3)",
-    "has_room = free > 0\nheld[j] = 1",
-    "if Phase.NEW == 'NEW':\n    held[j] = 1",
-    "before = free\nfree.next = 0\nthen()\nheld[j] = before",
-    "require(phase[j] == (Phase.NEW or Phase.DONE))",
-    "require(any_(implies(held[k] > 0, phase[k] == Phase.NEW) for k in Job))",
-]
-RIGHT = [
     "held[j] = ite(phase[j] == Phase.DONE, 1, 0)",
     "held[j] = ite(holder.is_none(), 1, 0)",
     "held[j] = sum(member is Phase.DONE for member in Phase)",
@@ -149,10 +150,8 @@ def test_right_code_is_accepted(code: str, place: str, reports: Reports) -> None
         "tests = {'done': lambda *values: values[0] is Phase.DONE}\nrequire(tests['done'](phase[j]))",
     ],
 )
-def test_a_wrong_is_is_found_in_a_method_and_through_other_functions(code: str, reports: Reports) -> None:
-    (found,) = reports(code, "subfolder")
-    assert "rules.py" in found
-    assert "use ==" in found
+def test_an_is_is_translated_in_a_method_and_through_other_functions(code: str, reports: Reports) -> None:
+    assert reports(code, "subfolder") == []
 
 
 HELPERS = """

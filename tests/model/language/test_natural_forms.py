@@ -206,16 +206,6 @@ def test_a_reversed_loop_also_reverses_ties() -> None:
     assert successors(m) == {(4321,), (312,), (765,)}
 
 
-def test_no_other_function_takes_a_loop() -> None:
-    m, seen, digit = digits()
-    with pytest.raises(SpecError, match="belongs in a for statement"):
-
-        @m.action
-        def numbered() -> None:
-            for number, j in enumerate(in_order(Job)):
-                seen.next = number + digit[j]
-
-
 def test_loops_in_turn_share_a_name() -> None:
     m, seen, digit = digits()
 

@@ -5,7 +5,7 @@ import enum
 import pytest
 
 import gangproof
-from model.language import Machine, Sort, SpecError, Variation, all_, implies, require, weak
+from model.language import Machine, Sort, Variation, all_, implies, require, weak
 from model.language.storage.digest import digest
 
 
@@ -72,9 +72,9 @@ def test_a_replacement_may_compare_a_python_value_with_is():
     assert digest(new) == digest(pool(big=3))
 
 
-def test_it_may_not_compare_a_value_of_the_state_with_is():
-    with pytest.raises(SpecError, match="'is' compares Python objects"):
-        Variation(pool()).replace_helper("is_big", lambda value: value is Kind.BIG)
+def test_a_replacement_may_compare_a_value_of_the_state_with_is():
+    plain = Variation(pool()).replace_helper("is_big", lambda value: value is Kind.BIG)
+    assert digest(plain) == digest(Variation(pool()).replace_helper("is_big", lambda value: value == Kind.BIG))
 
 
 @pytest.mark.parametrize("name", ["is_fair", "is_nested"])

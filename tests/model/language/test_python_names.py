@@ -16,19 +16,7 @@ IN_WHEN = "is set inside a when block and read after it"
 seen_by_the_module = 0
 
 
-@mistakes(f"total {IN_LOOP}", "its body runs once", "use sum_")
-def total_in_a_loop() -> None:
-    s = small()
-
-    @s.m.action
-    def act() -> None:
-        total = 0
-        for a in App:  # ERR
-            total = total + s.tasks[a]
-        s.clock.next = total
-
-
-@mistakes(f"count {IN_LOOP}")
+@mistakes("order of the elements")
 def number_in_a_loop() -> None:
     s = small()
 
@@ -40,87 +28,60 @@ def number_in_a_loop() -> None:
             s.tasks[a] = count
 
 
-@mistakes(f"total {IN_LOOP}")
-def total_in_a_helper() -> None:
-    s = small()
-
-    def held(n: Node) -> Expr:
-        total = s.clock + 0
-        for a in App:  # ERR
-            total = total + s.held[a, n]
-        return total
-
-    @s.m.action
-    def act(n: Node) -> None:
-        s.clock.next = held(n)
-
-
-@mistakes(f"number {IN_LOOP}")
+@mistakes("not part of the state")
 def nonlocal_of_the_spec() -> None:
     s = small()
     number = 0
 
     @s.m.action
     def act() -> None:
-        nonlocal number
-        for a in App:  # ERR
+        nonlocal number  # ERR
+        for a in App:
             number = number + 1
             s.tasks[a] = number
 
 
-@mistakes(f"number {IN_LOOP}")
+@mistakes("not part of the state")
 def nonlocal_changed_by_a_helper() -> None:
     s = small()
     number = 0
 
     def count() -> int:
-        nonlocal number
+        nonlocal number  # ERR
         number += 1
         return number
 
     @s.m.action
     def act() -> None:
-        for a in App:  # ERR
+        for a in App:
             s.tasks[a] = count()
 
 
-@mistakes(f"seen_by_the_module {IN_LOOP}")
+@mistakes("not part of the state")
 def global_name() -> None:
     s = small()
 
     @s.m.action
     def act() -> None:
-        global seen_by_the_module
-        for a in App:  # ERR
+        global seen_by_the_module  # ERR
+        for a in App:
             seen_by_the_module += 1
             s.tasks[a] = 1
 
 
-@mistakes(f"values {IN_LOOP}")
-def list_append() -> None:
-    s = small()
-
-    @s.m.action
-    def act() -> None:
-        values = []
-        for a in App:  # ERR
-            values.append(s.tasks[a])
-        s.clock.next = len(values)
-
-
-@mistakes(f"costs {IN_LOOP}")
+@mistakes("changes a Python object")
 def dict_entry() -> None:
     s = small()
     costs = {"all": 0}
 
     @s.m.action
     def act() -> None:
-        for a in App:  # ERR
-            costs["all"] += 1
+        for a in App:
+            costs["all"] += 1  # ERR
             s.tasks[a] = costs["all"]
 
 
-@mistakes(f"names {IN_LOOP}")
+@mistakes("order of the elements")
 def set_entry() -> None:
     s = small()
 
@@ -133,7 +94,7 @@ def set_entry() -> None:
         require(len(names) < 2)
 
 
-@mistakes(f"counter {IN_LOOP}")
+@mistakes("changes a Python object")
 def attribute_of_an_object() -> None:
     class Counter:
         value = 0
@@ -143,12 +104,12 @@ def attribute_of_an_object() -> None:
     @s.m.action
     def act() -> None:
         counter = Counter()
-        for a in App:  # ERR
-            counter.value += 1
+        for a in App:
+            counter.value += 1  # ERR
             s.tasks[a] = counter.value
 
 
-@mistakes(f"last {IN_LOOP}")
+@mistakes("order of the elements")
 def last_element_kept() -> None:
     s = small()
 
@@ -212,44 +173,6 @@ def element_kept_for_a_property() -> None:
         return kept[0]
 
 
-@mistakes(f"new {IN_WHEN}", "use ite()")
-def name_set_in_a_when_block() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        new = State.NEW
-        with when(s.ready[a]):  # ERR
-            new = State.RUNNING
-        s.state[a] = new
-
-
-@mistakes(f"new {IN_WHEN}")
-def name_born_in_a_when_block() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        with when(s.ready[a]):  # ERR
-            new = State.RUNNING
-            s.tasks[a] = 1
-        s.state[a] = new
-
-
-@mistakes(f"new {IN_WHEN}")
-def name_set_in_a_when_block_and_read_in_a_branch() -> None:
-    s = small()
-    eager = True
-
-    @s.m.action
-    def act(a: App) -> None:
-        with when(s.ready[a]):  # ERR
-            new = State.RUNNING
-            s.tasks[a] = 1
-        if eager:
-            s.state[a] = new
-
-
 # ---- a variable's name set as a Python name
 
 
@@ -284,7 +207,7 @@ def variable_assigned_by_its_name() -> None:
         state = State.DONE  # noqa: F841  # ERR
 
 
-@mistakes("clock is a variable; write clock.next += ...")
+@mistakes("is a variable of the machine")
 def scalar_added_to_by_its_name() -> None:
     s = small()
 

@@ -11,6 +11,7 @@ import pytest
 
 from model.explore import explore
 from model.language import Machine, SpecError, require
+from model.language.storage.digest import digest
 
 SPEC = """
 import collections, itertools, random, sys
@@ -62,6 +63,7 @@ def spec():
 
 
 def build(folder: Path, place: str, line: str) -> Machine:
+    folder.mkdir(exist_ok=True)
     path = folder / "slip.py"
     path.write_text(SPEC.format(**{"action": "pass", "claim": "pass", place: line}))
     machine: Machine = runpy.run_path(str(path))["spec"]()
@@ -123,10 +125,6 @@ def test_a_condition_that_a_property_does_not_return(tmp_path: Path) -> None:
         "len(str(holder))",
         "id(k) % 2",
         "next(numbers)",
-        "draw()",
-        "dealer.draw()",
-        "dealer.count()",
-        "counted()",
         "weights.pop()",
         "queue.popleft()",
         "random.randint(1, 4)",
@@ -135,6 +133,12 @@ def test_a_condition_that_a_property_does_not_return(tmp_path: Path) -> None:
 def test_a_python_value_per_element(tmp_path: Path, place: str, line: str, value: str) -> None:
     message = error_of(tmp_path, place, line.format(value))
     assert "m.constant" in message or "runs once" in message
+
+
+@pytest.mark.parametrize("value", ["draw()", "dealer.draw()", "dealer.count()", "counted()"])
+def test_a_helper_that_gives_a_python_value_per_element(tmp_path: Path, value: str) -> None:
+    with pytest.raises(SpecError, match=r"m\.constant|not part of the state"):
+        build(tmp_path, "action", f"for k in Job: x[k] = {value}")
 
 
 @pytest.mark.parametrize(
@@ -149,7 +153,8 @@ def test_a_python_value_per_element(tmp_path: Path, place: str, line: str, value
     ],
 )
 def test_an_element_compared_with_none_by_identity(tmp_path: Path, line: str) -> None:
-    assert "'is' compares" in error_of(tmp_path, "action", line)
+    with_equality = line.replace(" is not None", " != None").replace(" is None", " == None")
+    assert digest(build(tmp_path, "action", line)) == digest(build(tmp_path / "other", "action", with_equality))
 
 
 @pytest.mark.parametrize(
@@ -193,7 +198,7 @@ def test_a_python_value_used_as_state(tmp_path: Path, line: str, name: str) -> N
 
 
 def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
-    assert "runs once" in error_of(tmp_path, "claim", "n = 0; return sum_((n := n + 1) * x[k] for k in Job) < 5")
+    assert ":=" in error_of(tmp_path, "claim", "n = 0; return sum_((n := n + 1) * x[k] for k in Job) < 5")
 
 
 @pytest.mark.parametrize(

@@ -33,28 +33,6 @@ def a_misspelt_member_in_a_property() -> None:
         return all_(s.state[a] != State.DUN for a in App)  # type: ignore[attr-defined]  # ERR
 
 
-@mistakes("Python's min() cannot compare it", "min_(a, b)", "min_(... for a in App)")
-def the_smaller_of_two_in_python() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.tasks[a] = min(s.tasks[a], s.clock)  # ERR
-
-
-@mistakes("Python's max() cannot compare it", "max_(a, b)")
-def the_larger_in_a_longer_line() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(
-            s.ready[a],
-            1 + max(1, s.tasks[a]) < 3,  # ERR
-        )
-        s.tasks[a] = 1
-
-
 def two_values(name: str, quantifier: Any, instead: str) -> Any:
     def build() -> None:
         s = small()

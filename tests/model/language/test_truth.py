@@ -4,220 +4,24 @@ from __future__ import annotations
 
 import pytest
 
-from model.language import Expr, all_, among, implies, ite, require, sum_
+from model.language import Expr, all_, among, ite, require, sum_
 from tests.helpers.model.mistakes import App, Color, Level, Mistakes, Node, State, check_mistake, small
 
 mistakes = Mistakes()
 NO_TRUTH = "an expression has no truth value while the spec is read"
 
 
-@mistakes(NO_TRUTH, "use require(), ite(), when()")
-def if_statement() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        if s.ready[a]:  # ERR
-            s.tasks[a] = 1
-
-
-@mistakes(NO_TRUTH)
-def elif_statement() -> None:
-    s = small()
-    first = False
-
-    @s.m.action
-    def act(a: App) -> None:
-        if first:
-            s.tasks[a] = 1
-        elif s.tasks[a] > 2:  # ERR
-            s.tasks[a] = 2
-
-
-@mistakes(NO_TRUTH)
+@mistakes("'while' cannot")
 def while_statement() -> None:
     s = small()
 
     @s.m.action
     def act(a: App) -> None:
-        while s.tasks[a] > 0:  # ERR
-            s.tasks[a] -= 1
-
-
-@mistakes(NO_TRUTH)
-def conditional_expression() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.tasks[a] = 1 if s.ready[a] else 2  # ERR
-
-
-@mistakes("(tasks[a] > 0): " + NO_TRUTH)
-def python_and() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(s.tasks[a] > 0 and s.ready[a])  # ERR
-        s.tasks[a] = 1
-
-
-@mistakes("ready[a]: " + NO_TRUTH)
-def python_or() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.ready[a] or s.busy for a in App)  # ERR
-
-
-@mistakes(NO_TRUTH)
-def python_not() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return not s.busy  # ERR
-
-
-@mistakes(NO_TRUTH)
-def chained_comparison() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return 0 < s.clock < 3  # ERR
-
-
-@mistakes(NO_TRUTH)
-def chained_equality() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.tasks[a] == s.clock == 0 for a in App)  # ERR
-
-
-@mistakes(NO_TRUTH)
-def assert_statement() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        assert s.tasks[a] < 3  # ERR
-        s.tasks[a] += 1
-
-
-@mistakes(NO_TRUTH)
-def match_statement() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        match s.state[a]:
-            case State.NEW:  # ERR
-                s.state[a] = State.RUNNING
-
-
-@mistakes(NO_TRUTH)
-def bool_call() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return bool(s.busy)  # ERR
-
-
-@mistakes(NO_TRUTH)
-def max_of_two() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return max(s.clock, 2) == 2  # ERR
-
-
-@mistakes(NO_TRUTH)
-def sorted_values() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        low, _high = sorted([s.tasks[a], s.clock])  # ERR
-        s.clock.next = low
+        while s.tasks[a] > 0:
+            s.tasks[a] -= 1  # ERR
 
 
 # ---- membership
-
-
-@mistakes(NO_TRUTH)
-def in_a_tuple() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(s.state[a] in (State.NEW, State.DONE))  # ERR
-        s.tasks[a] = 1
-
-
-@mistakes(NO_TRUTH)
-def in_a_list() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.tasks[a] in [1, 2] for a in App)  # ERR
-
-
-@mistakes(NO_TRUTH)
-def in_a_range() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return s.clock in range(3)  # ERR
-
-
-@mistakes("state[a] cannot be looked up in a set or a dict", "among()")
-def in_a_set() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(s.state[a] in {State.NEW, State.DONE})  # ERR
-        s.tasks[a] = 1
-
-
-@mistakes("cannot be looked up in a set or a dict")
-def not_in_a_frozenset() -> None:
-    s = small()
-    ends = frozenset({State.DONE})
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.state[a] not in ends for a in App)  # ERR
-
-
-@mistakes("state[a] cannot be looked up in a set or a dict")
-def looked_up_in_a_dict() -> None:
-    s = small()
-    cost = {State.NEW: 0, State.RUNNING: 1, State.DONE: 0}
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum_(cost[s.state[a]] for a in App) <= 3  # ERR
-
-
-@mistakes("a cannot be looked up in a set or a dict")
-def element_as_a_key() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App, b: App) -> None:
-        seen = {a: 1}  # ERR
-        require(b not in seen)
-        s.tasks[a] = 1
 
 
 @mistakes("tasks[a] is one value: it has no elements")
@@ -248,7 +52,7 @@ def value_indexed_again() -> None:
         s.tasks[a][n] = 1  # ERR
 
 
-@mistakes("tasks[a] has no value while the spec is read: it is not a Python number")
+@mistakes("ends of a range")
 def range_of_a_value() -> None:
     s = small()
 
@@ -258,156 +62,7 @@ def range_of_a_value() -> None:
             s.clock.next += 1
 
 
-@mistakes("it is not a Python number")
-def int_of_a_value() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return int(s.clock) < 3  # ERR
-
-
 # ---- identity
-
-
-@mistakes("'is' compares Python objects, not values of the state")
-def is_a_member() -> None:
-    s = small()
-    state = s.state
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(state[a] is State.NEW)  # ERR
-        state[a] = State.RUNNING
-
-
-@mistakes("'is' compares Python objects")
-def is_not_a_member() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.state[a] is not State.DONE for a in App)  # ERR
-
-
-@mistakes("'is' compares Python objects")
-def is_a_member_the_other_way_round() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(State.DONE is not s.state[a] for a in App)  # ERR
-
-
-@mistakes("'is' compares Python objects")
-def is_true() -> None:
-    s = small()
-    ready = s.ready
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(ready[a] is True)  # ERR
-        ready[a] = False
-
-
-@mistakes("'is' compares Python objects")
-def scalar_is_a_member() -> None:
-    s = small()
-    mode = s.mode
-
-    @s.m.always
-    def claim() -> Expr:
-        return mode is Color.RED  # ERR
-
-
-@mistakes("'is' compares Python objects")
-def scalar_of_an_object_is_a_member() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return s.mode is not Color.RED  # ERR
-
-
-@mistakes("'is' compares Python objects")
-def elements_are_not_the_same() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App, b: App) -> None:
-        require(a is not b)  # ERR
-        s.tasks[a] = 1
-
-
-@mistakes("'is' compares Python objects")
-def value_read_before_is_a_member() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        now = s.state[a]
-        require(now is State.NEW)  # ERR
-        s.tasks[a] = 1
-
-
-@mistakes("'is' compares Python objects")
-def identity_in_a_helper() -> None:
-    s = small()
-
-    def running(a: App) -> object:
-        return s.state[a] is State.RUNNING  # ERR
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(implies(running(a), s.ready[a]) for a in App)
-
-
-@mistakes("'is' compares Python objects")
-def identity_in_a_method() -> None:
-    class Claims:
-        def __init__(self, s: object) -> None:
-            self.s = s
-
-        def running(self, a: App) -> object:
-            return self.s.state[a] is State.RUNNING  # ERR
-
-    s = small()
-    claims = Claims(s)
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(implies(claims.running(a), s.ready[a]) for a in App)
-
-
-@mistakes("'is' compares Python objects")
-def bound_variables_are_not_the_same() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.tasks[a] != s.tasks[b] for a in App for b in App if a is not b)  # ERR
-
-
-@mistakes("'is' compares Python objects")
-def parameters_of_a_helper_are_the_same() -> None:
-    s = small()
-
-    def differ(a: App, b: App) -> object:
-        return a is not b  # ERR
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(differ(a, b) for a in App for b in App)
-
-
-@mistakes("'is' compares Python objects")
-def a_quantifier_is_true() -> None:
-    s = small()
-
-    @s.m.action
-    def act() -> None:
-        require(all_(s.ready[a] for a in App) is True)  # ERR
-        s.clock.next = 1
 
 
 # ---- forgotten calls and indices
@@ -524,7 +179,7 @@ def variable_without_index_differs() -> None:
         return State.DONE != s.state  # ERR
 
 
-@mistakes("state is looked up without its index")
+@mistakes("without its index")
 def variable_without_index_in_a_set() -> None:
     s = small()
 

@@ -45,7 +45,7 @@ def enum_and_int() -> None:
         return all_(s.state[a] == 1 for a in App)  # ERR
 
 
-@mistakes("'!=' compares tasks[a], which is an integer, with State.NEW, which is a State")
+@mistakes("which is a State")
 def int_and_enum() -> None:
     s = small()
 
@@ -70,24 +70,6 @@ def int_enum_on_the_left() -> None:
     @s.m.always
     def claim() -> Expr:
         return all_(Level.LOW == s.tasks[a] for a in App)  # ERR
-
-
-@mistakes("'==' compares ready[a], which is a boolean, with 1, which is an integer")
-def bool_and_int() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.ready[a] == 1 for a in App)  # ERR
-
-
-@mistakes("'==' compares tasks[a], which is an integer, with True, which is a boolean")
-def int_and_bool() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.tasks[a] == True for a in App)  # ERR
 
 
 @mistakes("'==' compares a, which is an element of App, with n, which is an element of Node")
@@ -144,15 +126,6 @@ def a_string_on_the_left() -> None:
         return all_("NEW" != s.state[a] for a in App)  # ERR
 
 
-@mistakes("found None")
-def none() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return s.clock == None  # ERR
-
-
 @mistakes("found <class 'tests.helpers.model.mistakes.App'>")
 def a_sort_compared() -> None:
     s = small()
@@ -161,15 +134,6 @@ def a_sort_compared() -> None:
     def act(a: App) -> None:
         require(App != a)  # ERR
         s.tasks[a] = 1
-
-
-@mistakes("'<' orders integers or elements of an ordered sort, found ready[a], which is a boolean")
-def booleans_ordered() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.ready[a] < True for a in App)  # ERR
 
 
 @mistakes("'>=' orders integers or elements of an ordered sort, found state[a], which is a State")
@@ -218,15 +182,6 @@ def first_by_a_number() -> None:
     def act(j: Job) -> None:
         require(first(j, lambda k: s.rank[k]))  # ERR
         s.rank[j] = 0
-
-
-@mistakes("'+' takes an integer, found ready[a], which is a boolean")
-def boolean_added() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return sum_(s.tasks[a] + s.ready[a] for a in App) <= 3  # ERR
 
 
 @mistakes("sum_ takes an integer, found ready[a], which is a boolean")
@@ -301,17 +256,6 @@ def number_inverted() -> None:
         return all_(~s.tasks[a] == 0 for a in App)  # ERR
 
 
-@mistakes("require() takes a boolean, found -2, which is an integer")
-def python_bool_inverted() -> None:
-    s = small()
-    strict = True
-
-    @s.m.action
-    def act(a: App) -> None:
-        require(~strict)  # ERR
-        s.tasks[a] = 1
-
-
 @mistakes("'=>' takes a boolean, found clock, which is an integer")
 def implication_of_numbers() -> None:
     s = small()
@@ -373,15 +317,6 @@ def power() -> None:
     @s.m.always
     def claim() -> Expr:
         return s.clock**2 < 5  # ERR
-
-
-@mistakes("integers have + - *")
-def absolute_value() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return abs(s.clock - 2) < 5  # ERR
 
 
 @mistakes("booleans have & | ~")
@@ -472,15 +407,6 @@ def boolean_added_to() -> None:
     @s.m.action
     def act(a: App) -> None:
         s.ready[a] += 1  # ERR
-
-
-@mistakes("+= takes an integer, found ready[a], which is a boolean")
-def boolean_is_added() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        s.tasks[a] += s.ready[a]  # ERR
 
 
 @mistakes("an integer must be within -2**40..2**40, not 1099511627777")

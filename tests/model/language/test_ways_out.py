@@ -15,35 +15,6 @@ class Job(Sort):
     """A job."""
 
 
-def returns() -> Machine:
-    m = Machine("returns")
-    x = m.scalar("x", range(3), init=0)
-    y = m.scalar("y", range(3), init=0)
-
-    @m.action
-    def step() -> None:
-        with when(x == 2):  # ERR
-            x.next = 0
-            return
-        y.next = 2
-
-    return m
-
-
-def breaks() -> Machine:
-    m = Machine("breaks")
-    x = m.scalar("x", range(3), init=0)
-
-    @m.action
-    def step() -> None:
-        for k in (0, 1, 2):
-            with when(x == k):  # ERR
-                x.next = (k + 1) % 3
-                break
-
-    return m
-
-
 def next_in_a_step_property() -> Machine:
     m = Machine("next_read")
     x = m.scalar("x", range(3), init=2)
@@ -74,8 +45,6 @@ def next_in_an_action() -> Machine:
 @pytest.mark.parametrize(
     ("spec", "told"),
     [
-        (returns, "'return' inside a when block"),
-        (breaks, "'break' inside a when block"),
         (next_in_a_step_property, r"after\(x\) the value after it"),
         (next_in_an_action, "x.next is assigned, it cannot be read"),
     ],

@@ -1,0 +1,47 @@
+"""Runs a body that the core has not accepted, with the user's functions translated."""
+
+from collections.abc import Callable, Hashable
+
+from model.language.python.errors import SpecError
+from model.language.python.redirection import TRANSLATOR
+from model.language.terms.tracing import Kind, Recording
+from model.language.translation.calls import callback
+from model.language.translation.compiling import NoSource
+from model.language.translation.fusing import fuse_stages
+from model.language.translation.reading import READING, Plan, Reading, Replan, current
+
+type Recorder = Callable[[Callable[[Recording], None]], tuple[Recording, object]]
+"""Records one run of a body, and passes the finished recording to a function that may rewrite it."""
+
+
+def record_translated(recorder: Recorder, error: SpecError, *, was_core: bool) -> tuple[Recording, object]:
+    """Return the recording and the result of a body. ``error`` is why the core has not accepted it."""
+    plans: dict[Hashable, Plan] = {}
+    while True:  # each round gives one loop a more general form
+        reading = Reading(plans, was_core)
+        tokens = READING.set(reading), TRANSLATOR.set(callback)
+        try:
+            return recorder(_fuse)
+        except Replan:
+            continue
+        except NoSource as missing:
+            error.add_advice(f"Also, {missing.message}")
+            raise error from None
+        except SpecError as mistake:
+            # It may be due to the form of a loop, in which a name holds a symbol in place of a Python value.
+            loop = next((scope for scope in reversed(reading.scopes) if scope.plan is not None), None)
+            if loop is None:
+                raise
+            loop.demote(error=mistake)
+        finally:
+            READING.reset(tokens[0])
+            TRANSLATOR.reset(tokens[1])
+
+
+def _fuse(recording: Recording) -> None:
+    if recording.kind is Kind.ACTION:
+        fuse_stages(recording, has_sequence=current().has_sequence)
+        if recording.machine is None and len(recording.stages) > 1:
+            raise SpecError(
+                f"an extension cannot have a sequence; declare {recording.name} anew", recording.stages[1].at
+            )

@@ -1,0 +1,141 @@
+"""Makes the translated copy of a user's function. It shares the function's names, file and positions."""
+
+import ast
+import copy
+import functools
+import importlib
+import operator
+import warnings
+from collections.abc import Iterator
+from types import CodeType, FunctionType, MethodType
+from typing import Any, Final
+
+from gangproof.runtime.owners import owner_of
+from model.language.python import bytecode
+from model.language.python.errors import SpecError, definition
+from model.language.python.redirection import code_of
+from model.language.python.source import source_of
+from model.language.terms.environments import CACHE
+from model.language.translation.syntax import RUNTIME, Function, rewritten
+
+_MARK: Final = "<translated>"
+"""The last constant of translated code."""
+_TELLING: Final = ("LOAD_GLOBAL", "LOAD_LOCAL", "LOAD_ATTR", "COMPARE_OP", "BINARY_OP", "IS_OP", "CONTAINS_OP")
+"""The instructions by which an edit of the source is noticed. Others depend on how a file or a cell was compiled."""
+
+
+class NoSource(SpecError):
+    """A function's text is not known, as under ``exec``."""
+
+
+def translated(function: Any) -> Any:
+    """Return the translated copy of a user's function or method. Anything else is returned as it is."""
+    kind = type(function)
+    if kind is MethodType:
+        inner = translated(function.__func__)
+        return function if inner is function.__func__ else MethodType(inner, function.__self__)
+    if kind is functools.partial:
+        return functools.partial(translated(function.func), *function.args, **function.keywords)
+    if kind is CACHE:  # its results depend on the state
+        return translated(function.__wrapped__)
+    if kind is not FunctionType:
+        is_callable_object = owner_of(kind).is_users and callable(function) and not isinstance(function, type)
+        return translated(function.__call__) if is_callable_object else function
+    code = function.__code__
+    # A helper that a variation has replaced must go its way through `amendments`.
+    if not owner_of(function).is_users or code is not code_of(function) or is_translated(function):
+        return function
+    new = _translated_code(code)
+    cells = dict(zip(code.co_freevars, function.__closure__ or (), strict=True))
+    closure = tuple(cells[name] for name in new.co_freevars)
+    return FunctionType(
+        new, function.__globals__, function.__name__, function.__defaults__, closure, function.__kwdefaults__
+    )
+
+
+def is_translated(function: Any) -> bool:
+    """Return whether ``function`` runs translated code."""
+    while isinstance(function, MethodType | functools.partial):
+        function = function.__func__ if isinstance(function, MethodType) else function.func
+    return type(function) is FunctionType and any(constant is _MARK for constant in function.__code__.co_consts[-1:])
+
+
+@bytecode.per_code
+def _translated_code(code: CodeType) -> CodeType:
+    function = next((node for node in _definitions(code) if _is_source_of(node, code)), None)
+    if function is None:
+        raise NoSource(
+            f"{code.co_name} cannot be translated, because its source is missing or has changed since Python read it; "
+            "keep the spec in a file or a notebook cell, and load it again after an edit",
+            definition(code),
+        )
+    new = _with_runtime(_compiled(rewritten(_bare(function)), code))
+    return new.replace(co_name=code.co_name, co_qualname=code.co_qualname)
+
+
+def _definitions(code: CodeType) -> Iterator[Function]:
+    """Yield the functions that begin in the first line of ``code``. Several lambdas may."""
+    source = source_of(code)
+    for node in source.parents if source else ():
+        if isinstance(node, ast.Lambda) and node.lineno == code.co_firstlineno:
+            yield node
+        elif isinstance(node, ast.FunctionDef):
+            if min(part.lineno for part in (node, *node.decorator_list)) == code.co_firstlineno:
+                yield node
+
+
+def _is_source_of(function: Function, code: CodeType) -> bool:
+    if any(name.startswith("@py") for name in (*code.co_varnames, *code.co_names)):  # pytest has rewritten an assert
+        return isinstance(function, ast.FunctionDef)
+    try:
+        return list(_fingerprint(_compiled(_bare(function), code))) == list(_fingerprint(code))
+    except SyntaxError:
+        return False
+
+
+def _fingerprint(code: CodeType) -> Iterator[object]:
+    yield code.co_varnames[: code.co_argcount]
+    for step in bytecode.instructions(code):
+        if step.opname in _TELLING or (step.opname == "LOAD_CONST" and isinstance(step.argval, int)):
+            yield step.opname, step.argval, step.positions
+        elif isinstance(step.argval, CodeType) and step.argval.co_name != "__annotate__":
+            yield from _fingerprint(step.argval)
+
+
+def _bare(function: Function) -> Function:
+    """Return ``function`` without what Python evaluates at its definition."""
+    bare = copy.deepcopy(function)
+    bare.args.defaults, bare.args.kw_defaults = [], [None] * len(bare.args.kwonlyargs)
+    for parameter in ast.walk(bare.args):
+        if isinstance(parameter, ast.arg):
+            parameter.annotation = None
+    if isinstance(bare, ast.FunctionDef):
+        bare.name = "<function>"  # its own name must still mean what it means outside
+        bare.decorator_list, bare.returns, bare.type_params = [], None, []
+    return bare
+
+
+def _compiled(function: Function, model: CodeType) -> CodeType:
+    """Compile ``function`` inside one that has the names which ``model`` captures."""
+    parameters = ast.arguments(args=[ast.arg(name) for name in model.co_freevars])
+    statement = function if isinstance(function, ast.FunctionDef) else ast.Expr(function)
+    module = ast.fix_missing_locations(ast.Module([ast.FunctionDef("<outer>", parameters, [statement])]))
+    with warnings.catch_warnings(action="ignore"):  # Python has shown them when it compiled the file
+        code: CodeType = compile(module, model.co_filename, "exec", dont_inherit=True)
+    for _ in range(2):
+        code = next(constant for constant in code.co_consts if isinstance(constant, CodeType))
+    return code
+
+
+def _with_runtime(code: CodeType) -> CodeType:
+    runtime = importlib.import_module("model.language.translation.runtime")  # which imports this module
+
+    def replaced(constant: object) -> object:
+        if isinstance(constant, CodeType):
+            return _with_runtime(constant)
+        return runtime if constant == RUNTIME else constant
+
+    constants = tuple(map(replaced, code.co_consts))
+    if all(map(operator.is_, constants, code.co_consts, strict=True)):  # such as a method of a local class
+        return code
+    return code.replace(co_consts=(*constants, _MARK))

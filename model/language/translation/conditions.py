@@ -1,0 +1,160 @@
+"""Builds the smallest expression for a condition, in which Python's own True and False vanish."""
+
+import functools
+import operator
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from model.language.python.origins import current_site
+from model.language.terms.definitions import define
+from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
+from model.language.terms.walking import children, free_symbols, in_scope
+from model.language.translation.reading import current
+
+type Condition = bool | Expr
+type Symbols = tuple[Symbol, ...]
+
+_MAX_NODES = 40
+"""A larger expression gets a name. Without names, the text of an unrolled loop would double with each pass."""
+
+
+def negation(condition: Condition) -> Condition:
+    """Return ``not condition``."""
+    if isinstance(condition, bool):
+        return not condition
+    if type(condition) is Op and condition.op == "~":
+        return condition.args[0]
+    return ~condition
+
+
+def are_opposite(first: Condition, second: Condition) -> bool:
+    """Return whether one is the `negation` of the other."""
+    pairs = ((first, second), (second, first))
+    return any(type(one) is Op and one.op == "~" and one.args[0] is other for one, other in pairs)
+
+
+def both(*conditions: Condition) -> Condition:
+    """Return whether all hold. Like Python, engines evaluate them from left to right."""
+    if any(condition is False for condition in conditions):
+        return False
+    return _joined(operator.and_, [condition for condition in conditions if condition is not True], empty=True)
+
+
+def either(*conditions: Condition) -> Condition:
+    """Return whether any holds."""
+    if any(condition is True for condition in conditions):
+        return True
+    return _joined(operator.or_, [condition for condition in conditions if condition is not False], empty=False)
+
+
+def _joined(join: Any, conditions: list[Condition], *, empty: bool) -> Condition:
+    if len(conditions) > 4:  # in halves, which keeps the expression shallow
+        half = len(conditions) // 2
+        conditions = [_joined(join, part, empty=empty) for part in (conditions[:half], conditions[half:])]
+    return functools.reduce(join, conditions) if conditions else empty
+
+
+def exists(symbols: Symbols, condition: Condition) -> Condition:
+    """Return whether ``condition`` holds for some values of ``symbols``. No sort is empty."""
+    return Quantified("any", symbols, condition) if symbols and isinstance(condition, Expr) else condition
+
+
+def for_all(symbols: Symbols, condition: Condition) -> Condition:
+    """Return whether ``condition`` holds for all values of ``symbols``."""
+    return Quantified("all", symbols, condition) if symbols and isinstance(condition, Expr) else condition
+
+
+def new_symbol(like: Symbol, name: str | None = None) -> Symbol:
+    """Return another symbol of the same sort."""
+    sort: Any = type(like)
+    symbol: Symbol = sort(name or like._name)
+    return symbol
+
+
+def mentions(expr: Expr, uids: Iterable[int]) -> bool:
+    """Return whether one of these symbols is free in ``expr``."""
+    wanted = set(uids)
+    return bool(wanted) and any(symbol.uid in wanted for symbol in free_symbols(expr))
+
+
+def named(name: str, expr: Any) -> Any:
+    """Return ``expr`` or, if it is large, a ``let`` of it. Any other value is returned as it is."""
+    if not isinstance(expr, Expr) or not _is_large(expr) or mentions(expr, current().placeholders):
+        return expr
+    definition = define(current().recording.unique(name), expr, is_encoding=False)
+    return replace(definition, origin=current_site())()
+
+
+def _is_large(expr: Expr) -> bool:
+    todo = [expr]
+    for _ in range(_MAX_NODES):
+        if not todo:
+            return False
+        part = todo.pop()
+        if isinstance(part, Let) and part.definition.is_encoding:  # a digest has its text at each use
+            todo.append(part.definition.body)
+        elif not isinstance(part, Let | Read | Lookup):
+            todo += children(part)
+    return True
+
+
+def with_symbols(expr: Expr, by: Mapping[int, Symbol]) -> Expr:
+    """Return ``expr`` with other symbols in place of the free ones with these uids. It reads the same state."""
+    done: dict[int, Expr] = {}
+    incoming = {symbol.uid for symbol in by.values()}
+
+    def visit(part: Expr) -> Expr:
+        if isinstance(part, Symbol):
+            return by.get(part.uid, part)
+        if id(part) not in done:
+            done[id(part)] = visit_operands(part)
+        return done[id(part)]
+
+    def visit_operands(part: Expr) -> Expr:
+        if isinstance(part, Quantified) and any(s.uid in by or s.uid in incoming for s in part.symbols):
+            own = {symbol.uid: new_symbol(symbol) for symbol in part.symbols}  # or it would capture a symbol
+            other = Quantified(part.kind, tuple(own.values()), with_symbols(part.body, {**by, **own}))
+            other.stage = part.stage
+            return other
+        return rebuilt(part, tuple(map(visit, in_scope(part))))
+
+    return visit(expr)
+
+
+def rebuilt(expr: Expr, operands: tuple[Expr, ...]) -> Expr:
+    """Return ``expr`` with other ``operands``, which for a cell or a ``let`` are its indices."""
+    if isinstance(expr, Const) or all(map(operator.is_, in_scope(expr), operands, strict=True)):
+        return expr
+    other: Expr
+    match expr:
+        case Read():
+            other = Read(expr.variable, operands)
+        case Lookup():
+            other = Lookup(expr.table, operands)
+        case Let():
+            other = Let(expr.definition, operands)
+        case Op():
+            other = Op(expr.op, expr.type, *operands)
+        case Ite():
+            other = type(expr)(*operands)
+        case Quantified():
+            other = Quantified(expr.kind, expr.symbols, *operands)
+        case _:
+            other = After(*operands)
+    other.stage = expr.stage
+    if expr.stands_for is not None:
+        renamed = _renamed_arguments(expr, other)
+        other.stands_for = replace(expr.stands_for, arguments=renamed)
+    return other
+
+
+def _renamed_arguments(old: Expr, new: Expr) -> Symbols:
+    """Return the arguments of the ``enabled()`` that ``old`` stands for, as they are in its copy ``new``."""
+    assert old.stands_for is not None
+    by = {before.uid: after for before, after in zip(_occurrences(old), _occurrences(new), strict=False)}
+    return tuple(by.get(argument.uid, argument) for argument in old.stands_for.arguments)
+
+
+def _occurrences(expr: Expr) -> list[Symbol]:
+    return [expr] if isinstance(expr, Symbol) else [s for part in in_scope(expr) for s in _occurrences(part)]

@@ -1,0 +1,632 @@
+"""The lists, sets and dictionaries that a body makes. They last for one step, and are not part of the state.
+
+A change inside a branch applies only where the branch is taken: ``if fits(j): chosen.append(j)`` adds an item that is
+present where ``fits(j)`` holds. So a container needs no joining after the branch, and its aliases stay right.
+"""
+
+import functools
+import operator
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, ClassVar, NoReturn, Self, cast
+
+from model.language.terms.expressions import Expr, Symbol
+from model.language.terms.indexing import bound_symbol
+from model.language.translation import items as contents
+from model.language.translation.comparisons import equal, is_symbolic, ordered
+from model.language.translation.conditions import Condition, Symbols, both, either, exists, for_all, named, negation
+from model.language.translation.flow import demand
+from model.language.translation.items import ARBITRARY, Item, Rank
+from model.language.translation.iteration import for_item, items_of
+from model.language.translation.reading import Form, Scope, current, refuse
+from model.language.translation.values import (
+    UNSET,
+    Compound,
+    choice,
+    defined_if,
+    definite,
+    is_tuple,
+    sort_of,
+    with_name,
+)
+
+_STALE = "this container is kept for each element, and has been changed since; keep a copy, as in list(...)"
+KEY = operator.itemgetter(0)
+
+
+def _changing[F: Callable[..., Any]](method: F) -> F:
+    """Let ``method`` change whichever container its object is, if that depends on the state."""
+
+    @functools.wraps(method)
+    def change(self: Container, *arguments: Any, **keywords: Any) -> Any:
+        if not self.options:
+            return method(self, *arguments, **keywords)
+        if method.__name__ in ("extend", "update", "difference_update", "intersection_update"):
+            arguments = (List(items_of(arguments[0])),)
+        results = []
+        for condition, option in self.options:
+            with for_item(Item(None, (), condition), may_write=True):
+                try:
+                    results.append((condition, method(option, *arguments, **keywords)))
+                except LookupError:  # as for the pop() of an empty list, which these states may never reach
+                    demand(False)
+        return contents.one_of(results)
+
+    return cast(F, change)
+
+
+class Container(Compound):
+    """What the three kinds share."""
+
+    kind: ClassVar[type]
+
+    def __init__(self, items: Iterable[Item] = ()) -> None:
+        reading = current()
+        self._items = [item for item in items if item.is_present is not False]
+        self._path = tuple(reading.recording.conditions)
+        self._scopes = tuple(reading.scopes)
+        self.options: list[tuple[Condition, Container]] = []
+        """If it is one of several containers, depending on the state: each of those, with its condition."""
+        self._views: list[Container] = []
+        """Its copies for other elements, which cannot follow a change."""
+        self._is_stale = False
+        self._is_read_only = False
+
+    def __repr__(self) -> str:
+        return f"a {self.kind.__name__}"
+
+    def __getattr__(self, name: str) -> NoReturn:
+        if name.startswith("_") or not hasattr(self.kind, name):
+            raise AttributeError(f"'{self.kind.__name__}' object has no attribute '{name}'")
+        refuse(f"{self.kind.__name__}.{name}() cannot be translated; use a comprehension or a for statement")
+
+    # ---- reading
+
+    def stored(self) -> list[Item]:
+        """Return its items as they are stored."""
+        if self._is_stale:
+            refuse(_STALE)
+        if self.options:
+            parts = [[item.where(condition) for item in option.stored()] for condition, option in self.options]
+            return functools.reduce(contents.concatenated, parts)
+        for scope in self._foreign_scopes():
+            if any(self is filled for filled in scope.filled):
+                scope.give_up(Form.UNROLLED)
+            scope.read.append(self)
+        return self._items
+
+    def members(self) -> list[Item]:
+        """Return what a loop over it gets."""
+        return self.stored()
+
+    def is_empty(self) -> Condition:
+        """Return ``not self``."""
+        return contents.is_empty(self.stored())
+
+    def has(self, value: Any) -> Condition:
+        """Return ``value in self``."""
+        return contents.contains(self.members(), value)
+
+    def equals(self, other: Any) -> Condition:
+        """Return ``self == other``."""
+        if type(other) is not type(self) and not isinstance(other, self.kind):
+            refuse(f"this compares {self!r} with {other!r}, which is never equal to it")
+        return self._equals(adopted(other))
+
+    def _equals(self, other: Any) -> Condition:
+        refuse("two dictionaries cannot be compared; compare their values with all(...)")
+
+    def is_subset(self, left: Any, right: Any, *, is_strict: bool) -> Condition:
+        """Return ``left <= right``, or ``left < right``."""
+        refuse(f"{self!r} cannot be compared with < or >; use a tuple")
+
+    def copy(self) -> Self:
+        """Return a shallow copy."""
+        return type(self)(self.stored())
+
+    def _new(self, items: Iterable[Item]) -> Self:
+        return type(self)(items)
+
+    def as_python(self) -> Any:
+        """Return Python's own container with the same values, for code that is not translated."""
+        stored = self.stored()
+        if not all(item.is_fixed for item in stored):
+            refuse(f"the contents of this {self.kind.__name__} depend on the state, so only your own code can use it")
+        in_order = stored if self.kind is set else contents.one_by_one(stored)
+        return self.kind(item.value for item in in_order)
+
+    # ---- as a part of another value
+
+    def parts(self) -> Iterator[Any]:
+        """See `Compound`."""
+        yield from self.options
+        for item in self._items:
+            yield item.value, item.is_present, *(rank.value for rank in item.ranks)
+
+    def renamed(self, by: Mapping[int, Symbol]) -> Self:
+        """See `Compound`."""
+        return self._view(item.copy().renamed(dict(by)) for item in self.stored())
+
+    def selected(self, symbols: Symbols, condition: Condition) -> Self:
+        """See `Compound`."""
+        return self._view(
+            replace(item, symbols=(*symbols, *item.symbols), is_present=both(condition, item.is_present)).copy()
+            for item in self.stored()
+        )
+
+    def _view(self, items: Iterable[Item]) -> Self:
+        view = self._new(items)
+        view._is_read_only = True
+        for container in [option for _, option in self.options] or [self]:
+            container._views.append(view)
+        return view
+
+    def chosen(self, condition: Expr, other: Any) -> Self:
+        """See `Compound`."""
+        conditions: dict[int, list[Condition]] = {}
+        containers: dict[int, Container] = {}
+        for side, one in enumerate((self, other)):
+            for is_it, option in one.options or [(True, one)]:
+                conditions.setdefault(id(option), [False, False])[side] = is_it
+                containers[id(option)] = option
+        joined = self._new(())
+        joined.options = [(named("is_it", choice(condition, *conditions[key])), containers[key]) for key in containers]
+        return joined
+
+    # ---- changing
+
+    def _foreign_scopes(self) -> list[Scope]:
+        """Return the running loops and comprehensions that have begun after it was made."""
+        return [scope for scope in current().scopes if scope not in self._scopes]
+
+    def _begin_change(self, *, only_adds: bool = False, keeps_keys: bool = False) -> Condition:
+        """Return the condition under which the running statement changes it."""
+        if self._is_read_only:
+            refuse("a container that is kept for each element cannot be changed; use one dictionary with pairs as keys")
+        if self._is_stale:
+            refuse(_STALE)
+        for scope in reversed(self._foreign_scopes()):
+            if scope.plan is None:
+                refuse("a comprehension or a key must not change a container; use a for statement")
+            if not only_adds or scope.form is not Form.AT_ONCE or any(self is read for read in scope.read):
+                scope.give_up(Form.UNROLLED)
+            scope.filled.append(self)
+        for view in self._views:
+            view._is_stale = True
+        watching = (loop for loop in current().loops if self in loop)
+        current().disturbed |= {loop for loop in watching if not (keeps_keys and loop.gets_only_keys)}
+        current().effects += 1
+        path = current().recording.conditions
+        condition: Condition = named("condition", both(*(c for c in path if all(c is not old for old in self._path))))
+        return condition
+
+    def _add(self, new: Sequence[Item]) -> None:
+        """Put ``new`` at the end."""
+        condition = self._begin_change(only_adds=True)
+        added = [replace(item, is_present=both(condition, item.is_present)) for item in new]
+        added = [replace(item, value=with_name("value", item.value)) for item in added if item.is_present is not False]
+        loops = self._foreign_scopes()
+        if not loops:
+            self._items = contents.concatenated(self._items, added)
+            return
+        # The passes of these loops happen at once, so the ranks must say which pass has added an item.
+        if sum(self is filled for filled in loops[0].filled) > 1:
+            loops[-1].give_up(Form.UNROLLED)
+        ranks = tuple(rank for loop in loops for rank in loop.item.ranks)
+        symbols = tuple(symbol for loop in loops for symbol in loop.item.symbols)
+        added = [replace(item, ranks=(*ranks, *item.ranks), symbols=(*symbols, *item.symbols)) for item in added]
+        self._items = contents.concatenated(self._items, added)
+
+    def _drop(self, is_dropped: Callable[[Item], Condition]) -> None:
+        condition = self._begin_change()
+        copies = (item.copy() for item in self._items)
+        kept = [item.where(negation(both(condition, is_dropped(item)))) for item in copies]
+        self._items = [item for item in kept if item.is_present is not False]
+
+    def _become(self, new: Sequence[Item]) -> None:
+        condition = self._begin_change()
+        old = [item.where(negation(condition)) for item in self._items if condition is not True]
+        self._items = contents.concatenated(old, [replace(i, is_present=both(condition, i.is_present)) for i in new])
+
+    @_changing
+    def clear(self) -> None:
+        """As in Python."""
+        self._become([])
+
+
+class List(Container):
+    """A list."""
+
+    kind = list
+
+    def _equals(self, other: List) -> Condition:
+        mine, theirs = self.stored(), items_of(other)
+        if not mine or not theirs:
+            return contents.is_empty(mine or theirs)
+        are_equal = []
+        for item in mine:
+            counterpart = contents.value_at(theirs, contents.position_of(item, mine))
+            is_matched = counterpart is not UNSET and equal(item.value, counterpart)
+            are_equal.append(for_all(item.symbols, either(negation(item.is_present), is_matched)))
+        return both(equal(contents.length(mine), contents.length(theirs)), *are_equal)
+
+    def _position(self, index: Any) -> Any:
+        index = definite(index)
+        is_negative = ordered("<", index, 0)
+        return index if is_negative is False else choice(is_negative, contents.length(self.stored()) + index, index)
+
+    def _has_position(self, position: Any) -> Condition:
+        is_inside = both(ordered("<=", 0, position), ordered("<", position, contents.length(self.stored())))
+        if is_inside is False:
+            raise IndexError("list index out of range")
+        return is_inside
+
+    def get_item(self, index: Any) -> Any:
+        """Return ``self[index]``."""
+        stored = self.stored()
+        if isinstance(index, slice):
+            return List(self._sliced(index))
+        if type(index) is int and index < 0:
+            stored, index = contents.reversed_items(stored), -index - 1
+        position = self._position(index)
+        return defined_if(self._has_position(position), contents.value_at(stored, position))
+
+    def _sliced(self, part: slice) -> list[Item]:
+        stored = self.stored()
+        if all(item.is_fixed for item in stored) and not is_symbolic((part.start, part.stop, part.step)):
+            return contents.numbered([item.value for item in contents.one_by_one(stored)][part])
+        if part.step is not None:
+            if part.start is None and part.stop is None and equal(part.step, -1) is True:
+                return contents.reversed_items(stored)
+            refuse("a slice of this list cannot have a step; use a comprehension with enumerate()")
+        bounds = [
+            (sign, self._position(end)) for sign, end in ((">=", part.start), ("<", part.stop)) if end is not None
+        ]
+        return [
+            item.where(both(*(ordered(sign, contents.position_of(item, stored), end) for sign, end in bounds)))
+            for item in stored
+        ]
+
+    @_changing
+    def set_item(self, index: Any, value: Any) -> None:
+        """Do ``self[index] = value``."""
+        if isinstance(index, slice):
+            refuse("a slice cannot be assigned; build a new list")
+        position = self._position(index)
+        demand(self._has_position(position))
+        condition, old = self._begin_change(), self._items
+        hits = [both(condition, equal(contents.position_of(item, old), position)) for item in old]
+        self._items = [
+            replace(item, value=with_name("value", choice(is_hit, value, item.value)))
+            for item, is_hit in zip(old, hits, strict=True)
+        ]
+
+    @_changing
+    def append(self, value: Any) -> None:
+        """As in Python."""
+        self._add(contents.numbered([value]))
+
+    @_changing
+    def extend(self, values: Any) -> None:
+        """As in Python."""
+        self._add(items_of(values))
+
+    @_changing
+    def insert(self, index: Any, value: Any) -> None:
+        """As in Python."""
+        head = contents.concatenated(self._sliced(slice(index)), contents.numbered([value]))
+        self._become(contents.concatenated(head, self._sliced(slice(index, None))))
+
+    @_changing
+    def remove(self, value: Any) -> None:
+        """As in Python."""
+        matches = [item.where(equal(item.value, value)) for item in items_of(self)]
+        possible = [item for item in matches if item.is_present is not False]
+        is_unique = len(possible) == 1 and all(symbol is possible[0].value for symbol in possible[0].symbols)
+        loop = next((loop for loop in reversed(current().loops) if loop.is_backwards and self in loop), None)
+        if is_unique and loop is not None and loop.value is value and loop not in current().disturbed:
+            self._drop(lambda item: equal(item.value, value))
+            current().disturbed -= {loop}  # a loop from the end can lose its present item, and miss no other
+            return
+        demand(negation(contents.is_empty(possible)))
+        if is_unique:
+            self._drop(lambda item: equal(item.value, value))
+        else:
+            self._drop_first(possible, lambda item: equal(item.value, value))
+
+    def _drop_first(self, candidates: list[Item], is_candidate: Callable[[Item], Condition]) -> None:
+        def is_first(item: Item) -> Condition:
+            rivals = (rival.copy() for rival in candidates)
+            earlier = [exists(r.symbols, both(r.is_present, contents.comes_before(r, item))) for r in rivals]
+            return both(item.is_present, is_candidate(item), negation(either(*earlier)))
+
+        self._drop(is_first)
+
+    @_changing
+    def pop(self, index: Any = -1) -> Any:
+        """As in Python."""
+        value, position, old = self.get_item(index), self._position(index), self.stored()
+        demand(self._has_position(position))
+        self._drop(lambda item: both(item.is_present, equal(contents.position_of(item, old), position)))
+        return value
+
+    delete_item = pop
+
+    def index(self, value: Any) -> Any:
+        """As in Python."""
+        stored = self.stored()
+        places = [replace(i, value=contents.position_of(i, stored)).where(equal(i.value, value)) for i in stored]
+        if (is_missing := contents.is_empty(places)) is True:
+            raise ValueError("the value is not in the list")
+        return defined_if(negation(is_missing), contents.first_value(places))
+
+    def count(self, value: Any) -> Any:
+        """As in Python."""
+        return contents.length([item.where(equal(item.value, value)) for item in items_of(self)])
+
+    @_changing
+    def sort(self, *, key: Any = None, reverse: Any = False) -> None:
+        """As in Python."""
+        self._become(sorted_items(items_of(self), key, is_descending=reverse))
+
+    @_changing
+    def reverse(self) -> None:
+        """As in Python."""
+        self._become(contents.reversed_items(self.stored()))
+
+
+def sorted_items(items: Sequence[Item], key: Any, *, is_descending: Any) -> list[Item]:
+    """Return ``items`` in the order of ``key``, which is None or a translated function."""
+    if is_symbolic(is_descending):
+        refuse("reverse= must not depend on the state; negate the key instead")
+    found = []
+    for item in items:
+        with for_item(item):
+            ranks = contents.ranks_of(item.value if key is None else key(item.value), is_descending=bool(is_descending))
+        found.append(replace(item, ranks=(*ranks, *item.ranks)))
+    return found
+
+
+class Set(Container):
+    """A set. It stores each value as often as it was added."""
+
+    kind = set
+
+    def members(self) -> list[Item]:
+        """Return each value once."""
+        stored = self.stored()
+        values = [item.value for item in stored]
+        if all(item.is_fixed for item in stored) and not is_symbolic(values):
+            return contents.numbered(list(set(values)))
+        shapes = {tuple(map(sort_of, value)) if is_tuple(value) else sort_of(value) for value in values}
+        shape = shapes.pop()
+        sorts = shape if isinstance(shape, tuple) else (shape,)
+        if not shapes and None not in sorts and not any(getattr(v, "_may_be_none", False) for v in _leaves(values)):
+            symbols = tuple(bound_symbol(sort) for sort in sorts if sort)
+            value = symbols if isinstance(shape, tuple) else symbols[0]
+            return [Item(value, (Rank(ARBITRARY),), named("is_member", self.has(value)), symbols)]
+        single = contents.one_by_one(stored) if any(item.symbols for item in stored) else stored
+        distinct = [item.where(negation(contents.contains(single[:n], item.value))) for n, item in enumerate(single)]
+        return [replace(item, ranks=(Rank(ARBITRARY),)) for item in distinct]
+
+    def has(self, value: Any) -> Condition:
+        """Return ``value in self``."""
+        return contents.contains(self.stored(), value)
+
+    def _equals(self, other: Set) -> Condition:
+        return both(self.issubset(other), other.issubset(self))
+
+    def is_subset(self, left: Any, right: Any, *, is_strict: bool) -> Condition:
+        """See `Container`."""
+        left, right = Set(items_of(left)), Set(items_of(right))
+        return both(left.issubset(right), negation(right.issubset(left)) if is_strict else True)
+
+    def issubset(self, other: Any) -> Condition:
+        """As in Python."""
+        return self.difference(other).is_empty()
+
+    def issuperset(self, other: Any) -> Condition:
+        """As in Python."""
+        return Set(items_of(other)).issubset(self)
+
+    def isdisjoint(self, other: Any) -> Condition:
+        """As in Python."""
+        return self.intersection(other).is_empty()
+
+    def union(self, other: Any) -> Set:
+        """As in Python."""
+        return Set(contents.concatenated(self.stored(), items_of(other)))
+
+    def intersection(self, other: Any) -> Set:
+        """As in Python."""
+        theirs = other.stored() if isinstance(other, Set) else items_of(other)
+        return Set(item.where(contents.contains(theirs, item.value)) for item in self.stored())
+
+    def difference(self, other: Any) -> Set:
+        """As in Python."""
+        theirs = other.stored() if isinstance(other, Set) else items_of(other)
+        return Set(item.where(negation(contents.contains(theirs, item.value))) for item in self.stored())
+
+    @_changing
+    def add(self, value: Any) -> None:
+        """As in Python."""
+        self._add(contents.numbered([value]))
+
+    @_changing
+    def update(self, values: Any) -> None:
+        """As in Python."""
+        self._add(items_of(values))
+
+    @_changing
+    def difference_update(self, values: Any) -> None:
+        """As in Python."""
+        self._become(self.difference(values).stored())
+
+    @_changing
+    def intersection_update(self, values: Any) -> None:
+        """As in Python."""
+        self._become(self.intersection(values).stored())
+
+    @_changing
+    def discard(self, value: Any) -> None:
+        """As in Python."""
+        self._drop(lambda item: equal(item.value, value))
+
+    @_changing
+    def remove(self, value: Any) -> None:
+        """As in Python."""
+        demand(self.has(value))
+        self.discard(value)
+
+
+def _leaves(values: Iterable[Any]) -> Iterator[Any]:
+    for value in values:
+        yield from value if is_tuple(value) else (value,)
+
+
+class Dict(Container):
+    """A dictionary. The value of each item is a key with its value, and no two items have the same key."""
+
+    kind = dict
+
+    def __init__(self, items: Iterable[Item] = (), default_factory: Callable[[], Any] | None = None) -> None:
+        super().__init__(items)
+        self.default_factory = default_factory
+
+    @classmethod
+    def of_pairs(cls, pairs: Iterable[Item]) -> Dict:
+        """Return a dictionary of items whose keys may repeat."""
+        found = cls()
+        pairs = list(pairs)
+        if len(pairs) == 1 and _tells_apart(pairs[0].value[0], pairs[0].symbols):
+            return cls(pairs)
+        for pair in contents.one_by_one(pairs):
+            with for_item(pair, may_write=True):
+                found.set_item(*pair.value)
+        return found
+
+    def members(self) -> list[Item]:
+        """Return the keys."""
+        return [replace(item, value=item.value[0]) for item in self.stored()]
+
+    def copy(self) -> Self:
+        """Return a shallow copy."""
+        return type(self)(self.stored(), self.default_factory)
+
+    def chosen(self, condition: Expr, other: Any) -> Self:
+        """See `Compound`."""
+        joined = super().chosen(condition, other)
+        joined.default_factory = self.default_factory if self.default_factory is other.default_factory else None
+        return joined
+
+    def _find(self, key: Any) -> tuple[Condition, Any]:
+        cases = [contents.lookup(item, item.value[0], key, item.value[1]) for item in self.stored()]
+        return either(*(is_found for is_found, _ in cases)), contents.one_of(cases)
+
+    def get_item(self, key: Any) -> Any:
+        """Return ``self[key]``."""
+        if self.default_factory is not None:
+            return self.setdefault(key, self.default_factory())
+        is_found, value = self._find(key)
+        if is_found is False:
+            raise KeyError(key)
+        return defined_if(self._has_every_member(key) or is_found, value)
+
+    def _has_every_member(self, key: Any) -> bool:
+        """Whether ``key`` is of an enum, all of whose members are keys."""
+        members = getattr(key.type, "members", ()) if isinstance(key, Expr) else ()
+        keys = [item.value[0] for item in self._items if item.is_fixed and not is_symbolic(item.value[0])]
+        return bool(members) and all(member in keys for member in members)
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        """As in Python."""
+        is_found, value = self._find(key)
+        return choice(self._has_every_member(key) or is_found, value, default)
+
+    @_changing
+    def set_item(self, key: Any, value: Any) -> None:
+        """Do ``self[key] = value``."""
+        loops = self._foreign_scopes()
+        symbols = tuple(symbol for loop in loops if loop.item for symbol in loop.item.symbols)
+        if loops and not self._items and _tells_apart(key, symbols):
+            self._add(contents.numbered([(key, value)]))
+            return
+        value = with_name("value", value)
+        is_new = False if self._has_every_member(key) else negation(self.has(key))
+        condition = self._begin_change(keeps_keys=True)
+
+        def updated(item: Item) -> Item:
+            old_key, old = item.value
+            new = choice(both(condition, equal(old_key, key)), value, old)
+            return replace(item, value=(old_key, with_name("value", new)))
+
+        self._items = [updated(item.copy()) for item in self._items]
+        if is_new is not False:
+            self._add([Item((key, value), (Rank(0),), is_new)])
+
+    @_changing
+    def setdefault(self, key: Any, default: Any = None) -> Any:
+        """As in Python."""
+        value = self.get(key, default)
+        if self.has(key) is not True:
+            self.set_item(key, value)
+        return value
+
+    @_changing
+    def pop(self, key: Any, default: Any = UNSET) -> Any:
+        """As in Python."""
+        if default is UNSET:
+            demand(self.has(key))
+        value = self._find(key)[1] if default is UNSET else self.get(key, default)
+        self._drop(lambda item: equal(item.value[0], key))
+        return value
+
+    delete_item = pop
+
+    def keys(self) -> View:
+        """As in Python."""
+        return View(self, KEY)
+
+    def values(self) -> View:
+        """As in Python."""
+        return View(self, operator.itemgetter(1))
+
+    def items(self) -> View:
+        """As in Python."""
+        return View(self, lambda pair: pair)
+
+
+def _tells_apart(key: Any, symbols: Symbols) -> bool:
+    """Whether ``key`` differs between any two values of ``symbols``."""
+    return all(any(part is symbol for part in _leaves([key])) for symbol in symbols)
+
+
+class View(Container):
+    """What ``reversed`` or ``items`` makes of a container. As in Python, it follows that one's changes."""
+
+    kind = list
+
+    def __init__(
+        self, owner: Container, part: Callable[[Any], Any] | None = None, *, is_reversed: bool = False
+    ) -> None:
+        super().__init__()
+        self.owner, self.part, self.is_reversed = owner, part, is_reversed
+        self._is_read_only = True
+
+    def stored(self) -> list[Item]:
+        """See `Container`."""
+        if self.part is not None:
+            return [replace(item, value=self.part(item.value)) for item in self.owner.stored()]
+        return contents.reversed_items(self.owner.members())
+
+    def _new(self, items: Iterable[Item]) -> Any:
+        return List(items)
+
+
+def adopted(value: Any) -> Any:
+    """Return a copy of one of Python's own containers that can answer questions about the state."""
+    if isinstance(value, Container):
+        return value
+    if isinstance(value, Mapping):
+        return Dict(contents.numbered(list(value.items())))
+    return (Set if isinstance(value, set | frozenset) else List)(items_of(value))

@@ -1,0 +1,336 @@
+"""Python's built-in functions, on values that may depend on the state. `REPLACEMENTS` has them all."""
+
+import builtins
+import collections
+import functools
+import itertools
+import operator
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from types import BuiltinFunctionType, FunctionType, MethodType
+from typing import Any, Final
+
+from model.language.data.base import Handle
+from model.language.data.queues import ElementQueue
+from model.language.data.sets import SetValue
+from model.language.terms import open_tuples
+from model.language.terms.expressions import Expr, Quantified, implies
+from model.language.terms.properties import AllCases
+from model.language.terms.sorts import is_sort
+from model.language.terms.types import BOOL, INT, EnumType
+from model.language.translation import items as contents
+from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
+from model.language.translation.compiling import translated
+from model.language.translation.conditions import Condition, both, either, exists, for_all, named, negation
+from model.language.translation.containers import Container, Dict, List, Set, View, adopted, sorted_items
+from model.language.translation.flow import demand
+from model.language.translation.items import Item
+from model.language.translation.iteration import Generated, assume, each_item, items_of, unchanged
+from model.language.translation.operators import binary, check_is_certain, unpacked
+from model.language.translation.operators import item as item_of
+from model.language.translation.reading import refuse
+from model.language.translation.values import UNSET, Either, choice, defined_if, definite, is_none, sort_of, type_of
+
+
+def _needs_translation(value: Any) -> bool:
+    return is_symbolic(value) or is_sort(value) or isinstance(value, ElementQueue)
+
+
+def _key(key: Any) -> Any:
+    if isinstance(key, MethodType) and key.__name__ == "__getitem__":
+        return functools.partial(item_of, key.__self__)
+    if type(getattr(key, "__self__", None)) is dict and key.__name__ in ("get", "__getitem__"):
+        return adopted(key.__self__).get if key.__name__ == "get" else functools.partial(item_of, key.__self__)
+    return replacement_of(key) or translated(key)
+
+
+# ---- questions about all values
+
+
+def all_of(values: Any) -> Condition:
+    """``all``. A filter becomes the premise of an implication, so a property notices if it never holds."""
+    cases = []
+    for item in each_item(values):
+        is_true = truth(item.value)
+        if isinstance(item.is_present, Expr) and isinstance(is_true, Expr):
+            cases.append(for_all(item.symbols, implies(item.is_present, is_true)))
+        else:
+            cases.append(for_all(item.symbols, either(negation(item.is_present), is_true)))
+        if cases[-1] is False:
+            return False
+    open_cases = tuple(case for case in cases if isinstance(case, Expr))
+    return AllCases(open_cases) if len(open_cases) > 1 else both(*open_cases)
+
+
+def any_of(values: Any) -> Condition:
+    """``any``."""
+    cases = []
+    for item in each_item(values):
+        cases.append(exists(item.symbols, both(item.is_present, truth(item.value))))
+        if cases[-1] is True:
+            break
+    return either(*cases)
+
+
+def sum_of(values: Any, /, start: Any = 0) -> Any:
+    """``sum``."""
+    total = contents.total(items_of(values))
+    return total if type(start) is int and start == 0 else binary(start, "add", total)
+
+
+def _length(values: Any, /) -> Any:
+    values = definite(values)
+    if isinstance(values, Generated):
+        raise TypeError("a generator has no len()")
+    if isinstance(values, Handle) and not isinstance(values, ElementQueue | SetValue):
+        return len(values)  # type: ignore[arg-type]  # its error names the right method
+    return contents.length(items_of(values))
+
+
+def extreme(*arguments: Any, is_greatest: bool, key: Any = None, default: Any = UNSET) -> Any:
+    """``max`` or ``min``. Of several that are equally good, both return the first."""
+    items = contents.numbered(arguments) if len(arguments) > 1 else items_of(arguments[0])
+    is_empty = contents.is_empty(items)
+    if is_empty is True and default is UNSET:
+        raise ValueError(f"{'max' if is_greatest else 'min'}() of nothing needs a default")
+    if is_empty is True:
+        return default
+    if key is None and all(type_of(item.value) == INT for item in items):
+        best = _extreme_number(items, is_greatest=is_greatest)
+    else:
+        best = contents.first_value(sorted_items(items, _key(key), is_descending=is_greatest))
+    return defined_if(negation(is_empty), best) if default is UNSET else choice(is_empty, default, best)
+
+
+def _extreme_number(items: list[Item], *, is_greatest: bool) -> Any:
+    """Return the greatest or least value, wherever there is one. This needs no order."""
+    kind, opposite = ("max", "min") if is_greatest else ("min", "max")
+    best: Any = None
+    has_best: Condition = False
+    for item in items:
+        value = item.value
+        if item.symbols and isinstance(value, Expr):
+            if item.is_present is not True:  # an absent element counts as one that is no better than any other
+                other = item.copy()
+                worst = Quantified(opposite, other.symbols, choice(other.is_present, other.value, 0))
+                value = choice(item.is_present, value, named("bound", worst))
+            value = Quantified(kind, item.symbols, value)
+        value, is_present = named(kind, value), exists(item.symbols, item.is_present)
+        if has_best is not False:
+            is_better = either(negation(has_best), ordered(">" if is_greatest else "<", value, best))
+            value = named(kind, choice(both(is_present, is_better), value, best))
+        best, has_best = value, either(has_best, is_present)
+    return best
+
+
+def _next(values: Any, default: Any = UNSET, /) -> Any:
+    if not isinstance(values, Generated):
+        if _needs_translation(values):
+            refuse("next() takes a generator expression here, as in next((j for j in Job if waits[j]), None)")
+        check_is_certain()
+        return next(values) if default is UNSET else next(values, default)
+    items = []
+    for item in each_item(values):
+        items.append(item)
+        if item.is_fixed and values.step is not unchanged and not _needs_translation(values.source):
+            break
+    is_empty = contents.is_empty(items)
+    if is_empty is True and default is UNSET:
+        refuse("this generator is always empty; give next() a default")
+    first = contents.first_value(items)
+    return defined_if(negation(is_empty), first) if default is UNSET else choice(is_empty, default, first)
+
+
+# ---- new sequences
+
+
+def _iterator(source: Any, *follows: Any) -> Generated:
+    iterator = Generated(source, None, unchanged)
+    iterator.follows = follows or (source,)
+    return iterator
+
+
+def _sorted(values: Any, /, *, key: Any = None, reverse: Any = False) -> List:
+    return List(sorted_items(items_of(values), _key(key), is_descending=reverse))
+
+
+def _reversed(values: Any, /) -> Generated:
+    if isinstance(values, Generated | Set):
+        raise TypeError(f"{values!r} is not reversible")
+    return _iterator(View(values if isinstance(values, Container) else List(items_of(values)), is_reversed=True))
+
+
+def _enumerate(iterable: Any, start: Any = 0) -> Generated:
+    items = items_of(iterable)
+    if all(item.is_fixed for item in items):
+        items = contents.one_by_one(items)
+    positions = [contents.position_of(item, items) for item in items]
+    if type(start) is not int or start != 0:
+        positions = [binary(start, "add", position) for position in positions]
+    rows = [replace(item, value=(at, item.value)) for item, at in zip(items, positions, strict=True)]
+    return _iterator(List(rows), iterable)
+
+
+def _zip(*iterables: Any, strict: bool = False) -> Generated:
+    first, *others = (items_of(iterable) for iterable in iterables)
+    if strict:
+        for other in others:
+            demand(equal(contents.length(first), contents.length(other)))
+    rows = []
+    for item in first:
+        position = contents.position_of(item, first)
+        is_complete = both(*(ordered("<", position, contents.length(other)) for other in others))
+        if is_complete is not False:
+            row = (item.value, *(contents.value_at(other, position) for other in others))
+            rows.append(replace(item, value=row).where(is_complete))
+    return _iterator(List(rows), *iterables)
+
+
+def product(*iterables: Any, repeat: int = 1) -> Generated:
+    """``itertools.product``."""
+    rows = contents.numbered([()])
+    for factor in [List(items_of(iterable)) for iterable in iterables] * repeat:
+        rows = [
+            Item(
+                (*row.value, item.value),
+                (*row.ranks, *item.ranks),
+                both(row.is_present, item.is_present),
+                (*row.symbols, *item.symbols),
+            )
+            for row in rows
+            for item in items_of(factor)
+        ]
+    return _iterator(List(rows))
+
+
+def _map(function: Any, values: Any, /) -> Generated:
+    return Generated(values, None, lambda value: (_key(function)(value),))
+
+
+def _filter(function: Any, values: Any, /) -> Generated:
+    return Generated(values, None, lambda value: assume(truth(_key(function or bool)(value))) and (value,))
+
+
+def _tuple(values: Any = (), /) -> Any:
+    listed = List(items_of(values))
+    return tuple(listed.as_python()) if all(item.is_fixed for item in listed.stored()) else listed
+
+
+def dictionary(source: Any = (), /, **keywords: Any) -> Dict:
+    """``dict``."""
+    if isinstance(source, Dict | Mapping):
+        found: Dict = Dict(adopted(source).stored())
+    else:
+        found = Dict.of_pairs(replace(item, value=unpacked(item.value, 2)) for item in items_of(source))
+    for key, value in keywords.items():
+        found.set_item(key, value)
+    return found
+
+
+def _from_keys(keys: Any, value: Any = None, /) -> Dict:
+    return Dict.of_pairs(replace(item, value=(item.value, value)) for item in items_of(keys))
+
+
+# ---- single values
+
+
+def _absolute(value: Any, /) -> Any:
+    number = named("value", as_number(definite(value)))
+    return choice(ordered("<", number, 0), -number, number)
+
+
+def _integer(value: Any, /) -> Any:
+    value = definite(value)
+    if type_of(value) not in (INT, BOOL):
+        refuse(f"int() takes a number or a condition, not {value!r}")
+    return as_number(value)
+
+
+def _is_instance(value: Any, classes: Any, /) -> Any:
+    if isinstance(value, Either):
+        return value.apply(lambda one: _is_instance(one, classes))
+    if isinstance(value, Container):
+        return issubclass(value.kind, classes)
+    if (sort := sort_of(value)) is not None:
+        return choice(is_none(value), isinstance(None, classes), issubclass(sort, classes))
+    if isinstance(value, Expr):
+        kind = value.type.cls if isinstance(value.type, EnumType) else bool if value.type == BOOL else int
+        return issubclass(kind, classes) or isinstance(value, classes)
+    return isinstance(value, classes)
+
+
+def _range(*bounds: Any) -> Any:
+    refuse(
+        "the ends of a range must not depend on the state; loop up to the greatest possible value, "
+        "and leave early, as in 'for i in range(MOST): if i >= count: break'"
+    )
+
+
+def _if_needed(original: Callable[..., Any], replacement: Callable[..., Any]) -> Callable[..., Any]:
+    """Leave a call on Python's own values to ``original``, which a proof can follow for a parameter without a value."""
+
+    def call(*arguments: Any, **keywords: Any) -> Any:
+        is_needed = "key" in keywords or any(map(_needs_translation, (*arguments, *keywords.values())))
+        return (replacement if is_needed else original)(*arguments, **keywords)
+
+    return call
+
+
+_ON_THE_STATE: Final[dict[str, Callable[..., Any]]] = {
+    "abs": _absolute,
+    "all": all_of,
+    "any": any_of,
+    "len": _length,
+    "max": functools.partial(extreme, is_greatest=True),
+    "min": functools.partial(extreme, is_greatest=False),
+    "sum": sum_of,
+    "int": _integer,
+    "bool": truth,
+    "isinstance": _is_instance,
+    "range": _range,
+}
+_ALWAYS: Final[dict[str, Callable[..., Any]]] = {
+    "dict": dictionary,
+    "enumerate": _enumerate,
+    "filter": _filter,
+    "frozenset": lambda values=(): Set(items_of(values)),
+    "iter": _iterator,
+    "list": lambda values=(): List(items_of(values)),
+    "map": _map,
+    "next": _next,
+    "reversed": _reversed,
+    "set": lambda values=(): Set(items_of(values)),
+    "sorted": _sorted,
+    "tuple": _tuple,
+    "zip": _zip,
+}
+
+
+def _replacements() -> dict[Any, Callable[..., Any]]:
+    found: dict[Any, Callable[..., Any]] = {
+        dict.fromkeys: _from_keys,
+        collections.defaultdict: lambda factory: Dict(default_factory=_key(factory)),
+        itertools.product: product,
+        operator.is_: identical,
+        operator.is_not: lambda left, right: negation(identical(left, right)),
+        operator.is_none: is_none,
+        operator.is_not_none: lambda value: negation(is_none(value)),
+        operator.not_: lambda value: negation(truth(value)),
+    }
+    # For a proof, a spec's module has other functions in place of some built-in ones.
+    for functions in (vars(builtins), open_tuples.BUILTINS | {"range": open_tuples.open_range}):
+        found |= {
+            functions[name]: _if_needed(functions[name], _ON_THE_STATE[name])
+            for name in _ON_THE_STATE
+            if name in functions
+        }
+        found |= {functions[name]: _ALWAYS[name] for name in _ALWAYS if name in functions}
+    return found
+
+
+REPLACEMENTS: Final = _replacements()
+
+
+def replacement_of(function: Any) -> Callable[..., Any] | None:
+    """Return what runs in place of one of Python's functions, if anything does."""
+    return REPLACEMENTS.get(function) if isinstance(function, type | FunctionType | BuiltinFunctionType) else None

@@ -1,0 +1,132 @@
+"""Turns anything that a body iterates over into items: a sort, a set or a queue of the state, or a comprehension."""
+
+import contextlib
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Any
+
+from model.language.data.queues import ElementQueue
+from model.language.data.sets import SetValue
+from model.language.terms.expressions import Expr, read_here
+from model.language.terms.indexing import bound_symbol
+from model.language.terms.refused import NoPythonValue
+from model.language.terms.sorts import is_sort
+from model.language.translation.conditions import Condition, both, named
+from model.language.translation.items import Item, Rank, numbered
+from model.language.translation.reading import Scope, current, refuse
+from model.language.translation.values import Compound, Either, definite
+
+MAX_VALUES = 1_000
+
+
+class Generated(NoPythonValue):
+    """A generator expression. As in Python, its code runs only when it is used.
+
+    ``step`` takes one value of ``source``. It adds the conditions of its filters to the path, and returns False, a
+    tuple with one result, or the `Generated` of the next ``for``.
+    """
+
+    _hint = "; use a generator in sum, all, any, min, max, next, sorted, list or a for statement"
+
+    def __init__(self, source: Any, name: str | None, step: Callable[[Any], Any]) -> None:
+        self.source, self.name, self.step = source, name, step
+        self.follows: tuple[Any, ...] = (source,)
+        """What it iterates over, in the user's terms. For ``zip(a, b)``, ``source`` has the finished pairs."""
+        self._is_used = False
+
+    def __repr__(self) -> str:
+        return "a generator"
+
+    def __bool__(self) -> bool:
+        refuse("a generator is always true; write all(...) or any(...) around it")
+
+    def begin(self) -> Iterator[Item]:
+        """Return the items of its source."""
+        if self._is_used:
+            refuse("this generator has been used before, so it would be empty or incomplete; make it a list")
+        self._is_used = True
+        return each_item(self.source, self.name)
+
+    def apply(self, item: Item) -> tuple[Condition, Any]:
+        """Return the condition of the filters for ``item``, and the result of ``step``."""
+        path = current().recording.conditions
+        start = len(path)
+        result = self.step(item.value)
+        if isinstance(result, Generated):
+            result = list(result.items())
+        passes_filters = both(*path[start:])
+        del path[start:]
+        return passes_filters, result
+
+    def items(self, *, may_write: bool = False) -> Iterator[Item]:
+        """Yield its values. If it ``may_write``, each of Python's own values runs its code like a pass of a loop."""
+        for item in self.begin():
+            with for_item(item, may_write=may_write and not item.symbols):
+                passes_filters, result = self.apply(item)
+            if result is False:
+                continue
+            is_present = both(item.is_present, passes_filters)
+            if isinstance(result, tuple):
+                yield replace(item, value=result[0], is_present=is_present)
+                continue
+            for inner in result:
+                ranks, symbols = (*item.ranks, *inner.ranks), (*item.symbols, *inner.symbols)
+                yield Item(inner.value, ranks, both(is_present, inner.is_present), symbols)
+
+
+def unchanged(value: Any) -> tuple[Any]:
+    """The ``step`` of a `Generated` that runs no code of the user, such as the result of ``zip``."""
+    return (value,)
+
+
+@contextlib.contextmanager
+def for_item(item: Item, *, may_write: bool = False) -> Iterator[None]:
+    """Run the code inside the block for the values of ``item``."""
+    reading = current()
+    path, scopes = len(reading.recording.conditions), len(reading.scopes)
+    assume(item.is_present)
+    if not may_write:
+        reading.scopes.append(Scope())
+    yield
+    del reading.recording.conditions[path:], reading.scopes[scopes:]
+
+
+def assume(condition: Condition) -> bool:
+    """Add ``condition`` to the path. Return False if it never holds."""
+    if isinstance(condition, Expr):
+        current().recording.conditions.append(read_here(named("condition", condition)))
+        return True
+    return condition
+
+
+def items_of(source: Any, name: str | None = None) -> list[Item]:
+    """Return the items of ``source``, with symbols of their own. ``name`` is the user's name for one of its values."""
+    return list(each_item(source, name))
+
+
+def each_item(source: Any, name: str | None = None) -> Iterator[Item]:
+    """Like `items_of`, but the code of a generator runs only as far as the caller goes."""
+    if isinstance(source, Either):
+        source = definite(source)
+    if isinstance(source, Generated):
+        return (item for item in source.items() if item.is_present is not False)
+    if isinstance(source, Compound):
+        return iter([item.copy(name) for item in source.members()])  # type: ignore[attr-defined]
+    if is_sort(source):
+        symbol = source(name) if name else bound_symbol(source)
+        return iter([Item(symbol, (Rank(symbol),), True, (symbol,))])
+    if isinstance(source, SetValue):
+        symbols = tuple(map(bound_symbol, source._sorts))
+        value = symbols if len(symbols) > 1 else symbols[0]
+        return iter([Item(value, tuple(map(Rank, symbols)), source.contains(value), symbols).copy(name)])
+    if isinstance(source, ElementQueue):
+        symbol = source._variable.sorts[-1](name or "queued")
+        return iter([Item(symbol, (Rank(source.position(symbol)),), source.contains(symbol), (symbol,))])
+    if isinstance(source, Iterator) and (current().scopes or current().recording.conditions):
+        refuse("an iterator of Python's cannot advance in only some states, or once for each element; make it a list")
+    values = []
+    for value in source:
+        values.append(value)
+        if len(values) > MAX_VALUES:
+            refuse(f"this ranges over more than {MAX_VALUES:,} Python values")
+    return iter(numbered(values))

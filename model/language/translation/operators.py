@@ -1,0 +1,383 @@
+"""Python's operators, subscripts and attributes, on values that may depend on the state."""
+
+import collections
+import enum
+import functools
+import operator
+from collections.abc import Callable, Mapping
+from types import FunctionType, MethodType, SimpleNamespace
+from typing import Any, Final
+
+from gangproof.runtime.owners import Owner, owner_of
+from model.language.data.base import Handle, ReadOnly
+from model.language.data.elements import ElementScalar
+from model.language.data.queues import ElementQueue
+from model.language.data.sets import SetValue
+from model.language.python.origins import STAGE, reading_in
+from model.language.terms.expressions import Expr, Op, lift, read_here
+from model.language.terms.sorts import is_sort
+from model.language.terms.types import EnumType
+from model.language.terms.variables import Scalar, VariableBase
+from model.language.translation import items
+from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
+from model.language.translation.compiling import translated
+from model.language.translation.conditions import Condition, both, negation
+from model.language.translation.containers import Container, Dict, List, Set, adopted
+from model.language.translation.flow import demand
+from model.language.translation.iteration import Generated, items_of
+from model.language.translation.reading import current, refuse
+from model.language.translation.values import UNSET, Either, Unknown, defined_if, definite, is_tuple, sort_of
+
+_ARITHMETIC: Final = ("add", "sub", "mul", "floordiv", "mod")
+_OF_SETS: Final = {"or": "union", "and": "intersection", "sub": "difference"}
+_IN_PLACE: Final = {
+    (List, "add"): List.extend,
+    (Set, "or"): Set.update,
+    (Set, "and"): Set.intersection_update,
+    (Set, "sub"): Set.difference_update,
+}
+_PYTHONS_CONTAINERS: Final = (list, dict, set, collections.deque)
+_CHANGING: Final = frozenset(
+    [
+        "add",
+        "append",
+        "appendleft",
+        "clear",
+        "difference_update",
+        "discard",
+        "extend",
+        "extendleft",
+        "insert",
+        "intersection_update",
+        "move_to_end",
+        "pop",
+        "popitem",
+        "popleft",
+        "remove",
+        "reverse",
+        "rotate",
+        "setdefault",
+        "sort",
+        "subtract",
+        "symmetric_difference_update",
+        "update",
+    ]
+)
+
+
+# ---- names
+
+
+def checked(held: Any) -> Any:
+    """Return what a name holds, if it has a value here."""
+    if isinstance(held, Either) and held.second is UNSET:
+        return defined_if(held.condition, checked(held.first))
+    if type(held) is Unknown:
+        held.loop.give_up()
+    if held is UNSET:
+        refuse("this name has no value here, because only another branch assigns it")
+    return held
+
+
+def value(held: Any) -> Any:
+    """Return what a name, an attribute or a call gives at this point. A variable of one cell is read now."""
+    held = checked(held)
+    if isinstance(held, Scalar | ElementScalar):
+        present = held.now
+        current().variables[id(present)] = present, held
+        return present
+    return read_here(held.operand()) if isinstance(held, Expr) else held
+
+
+def variable_of(held: Any) -> Any:
+    """Return the variable of one cell from which ``held`` was read, or else ``held``."""
+    return current().variables.get(id(held), (held, held))[1]
+
+
+# ---- operators
+
+
+def compare(left: Any, sign: str, right: Any) -> Any:
+    """Return ``left SIGN right``."""
+    match sign:
+        case "==":
+            return equal(left, right)
+        case "is":
+            return identical(left, right)
+        case "in":
+            return _contains(right, left)
+        case "!=" | "is not" | "not in":
+            return _unequal(compare(left, {"!=": "==", "is not": "is", "not in": "in"}[sign], right))
+    return ordered(sign, left, right)
+
+
+def _unequal(is_equal: Any) -> Condition:
+    if type(is_equal) is Op and is_equal.op == "==":
+        return Op("!=", is_equal.type, *is_equal.args)
+    return negation(truth(is_equal))
+
+
+def _contains(container: Any, wanted: Any) -> Any:
+    container = definite(container)
+    if isinstance(container, Container):
+        return container.has(wanted)
+    if isinstance(container, SetValue | ElementQueue):
+        if wanted is None:
+            return False
+        may_be_none = getattr(wanted, "_may_be_none", False)
+        return both(truth(wanted) if may_be_none else True, container.contains(wanted))
+    if type(container) is range and container.step == 1 and is_symbolic(wanted):
+        return both(ordered("<=", container.start, wanted), ordered("<", wanted, container.stop))
+    if is_symbolic((container, wanted)) or is_sort(container):
+        return items.contains(items_of(container), wanted)
+    return wanted in container
+
+
+def unary(name: str, operand: Any) -> Any:
+    """Return ``-operand``, or the like for another function of `operator`."""
+    operand = definite(operand)
+    if type(operand) is bool and name == "invert":  # a condition that has turned out not to depend on the state
+        return not operand
+    if isinstance(operand, Expr) and name != "invert":
+        return -as_number(operand) if name == "neg" else as_number(operand)
+    return getattr(operator, name)(operand)
+
+
+def binary(left: Any, name: str, right: Any) -> Any:
+    """Return ``left + right``, or the like for another function of `operator`."""
+    left, right = definite(left), definite(right)
+    if isinstance(left, Container) or isinstance(right, Container):
+        return _of_containers(left, name, right)
+    if isinstance(left, str) and is_symbolic(right):
+        refuse("a value of the state has no text while the spec is read; for a value per element, use m.constant")
+    if name in _ARITHMETIC and (isinstance(left, Expr) or isinstance(right, Expr)):
+        left, right = as_number(left), as_number(right)
+    return getattr(operator, f"__{name}__")(left, right)
+
+
+def _of_containers(left: Any, name: str, right: Any) -> Any:
+    kinds = {part.kind if isinstance(part, Container) else type(part) for part in (left, right)}
+    if name == "add" and kinds <= {list, tuple}:
+        return List(items.concatenated(items_of(left), items_of(right)))
+    if name == "mul" and not (isinstance(left, Container) and isinstance(right, Container)):
+        repeated, count = (left, right) if isinstance(left, Container) else (right, left)
+        return List(functools.reduce(items.concatenated, (items_of(repeated) for _ in range(count)), []))
+    if name in _OF_SETS and all(issubclass(kind, set | frozenset | SetValue) for kind in kinds):
+        return getattr(Set(items_of(left)), _OF_SETS[name])(right)
+    return refuse(f"this operator cannot be translated for {left!r} and {right!r}; use a comprehension")
+
+
+def in_place(left: Any, name: str, right: Any) -> Any:
+    """Return what ``left += right``, or the like, assigns."""
+    if (method := _IN_PLACE.get((type(left), name))) is not None:
+        method(left, right)
+        return left
+    if isinstance(left, SetValue) and isinstance(left, Handle):
+        refuse(f"{left._name} is changed by add(), discard(), assign() and clear()")
+    if isinstance(left, Container):
+        refuse(f"this operator cannot change {left!r}; assign a new one")
+    if _is_pythons_container(left):
+        check_is_certain()
+        return getattr(operator, f"__i{name}__")(left, right.as_python() if isinstance(right, Container) else right)
+    return binary(left, name, right)
+
+
+def unpacked(whole: Any, count: int) -> tuple[Any, ...]:
+    """Return the ``count`` values of ``whole``, for an assignment to several targets."""
+    whole = definite(whole)
+    if isinstance(whole, Container | Generated) or is_sort(whole):
+        listed = List(items_of(whole))
+        if not all(item.is_fixed for item in listed.stored()):
+            demand(equal(items.length(listed.stored()), count))
+            return tuple(listed.get_item(position) for position in range(count))
+        whole = listed.as_python()
+    return tuple(whole)
+
+
+def flattened(whole: Any, shape: tuple[Any, ...] | None) -> list[Any]:
+    """Return the values for a comprehension's targets. For ``i, (j, n)``, ``shape`` is ``(None, (None, None))``."""
+    if shape is None:
+        return [whole]
+    parts = zip(unpacked(whole, len(shape)), shape, strict=True)
+    return [leaf for part, inner in parts for leaf in flattened(part, inner)]
+
+
+# ---- subscripts
+
+
+def item(owner: Any, index: Any) -> Any:
+    """Return ``owner[index]``."""
+    if isinstance(owner, Either) and owner.second is not None:
+        return owner.apply(lambda one: item(one, index))
+    owner = definite(owner)
+    if isinstance(owner, Container):
+        return owner.get_item(index)
+    if isinstance(owner, ElementQueue):
+        return List(items_of(owner)).get_item(index)
+    bounds = (index.start, index.stop, index.step) if type(index) is slice else index
+    if is_symbolic(bounds) and (isinstance(owner, Mapping | list | range) or is_tuple(owner)):
+        return value(adopted(owner).get_item(index))
+    if owner_of(type(owner)).is_users and hasattr(type(owner), "__getitem__"):
+        return value(translated(type(owner).__getitem__)(owner, index))
+    if isinstance(owner, collections.defaultdict) and index not in owner:
+        check_is_certain()
+    return value(owner[index])
+
+
+def _is_pythons_container(owner: object) -> bool:
+    return issubclass(type(owner), _PYTHONS_CONTAINERS)
+
+
+def check_is_certain() -> None:
+    """Call this before a change to a Python object, which would happen once and whatever the state is."""
+    if current().scopes or current().recording.conditions:
+        refuse(
+            "this changes a Python object in only some states, or once for each element; keep the value in a "
+            "variable of the machine, or in a name, list, set or dictionary that the action itself makes. "
+            "For a value per element, use m.constant"
+        )
+
+
+class _Old:
+    """What ``x[i] += amount`` gets for ``x[i]``. A cell that is only added to is never read."""
+
+    def __init__(self, read: Callable[[], Any], *, is_cell: bool) -> None:
+        self.stage, self._read, self.is_cell = STAGE.get(), read, is_cell
+        self._value = None if is_cell else read()
+        self.operator, self.operand = "", None
+
+    def combine(self, name: str, operand: Any) -> _Old:
+        self.operator, self.operand = name, operand
+        return self
+
+    @property
+    def is_addition(self) -> bool:
+        return self.is_cell and self.operator in ("add", "sub") and STAGE.get() is self.stage
+
+    @property
+    def amount(self) -> Any:
+        return as_number(definite(self.operand))
+
+    def result(self) -> Any:
+        with reading_in(self.stage):
+            old = self._read() if self.is_cell else self._value
+        return in_place(old, self.operator, self.operand)
+
+
+for _name in (*_ARITHMETIC, "truediv", "pow", "and", "or", "xor", "lshift", "rshift", "matmul"):
+    setattr(_Old, f"__i{_name}__", functools.partialmethod(_Old.combine, _name))
+
+
+class Target:
+    """Stands for the ``x`` of ``x[i] = ...`` and ``x.name = ...``."""
+
+    __slots__ = ("__owner",)
+    __owner: Any
+
+    def __init__(self, owner: Any) -> None:
+        object.__setattr__(self, "_Target__owner", definite(variable_of(checked(owner))))
+
+    def __getitem__(self, index: Any) -> _Old:
+        return _Old(lambda: item(self.__owner, index), is_cell=isinstance(self.__owner, VariableBase))
+
+    def __setitem__(self, index: Any, new: Any) -> None:
+        owner = self.__owner
+        if isinstance(new, _Old) and new.is_addition:
+            owner[index] = getattr(operator, f"i{new.operator}")(owner[index], new.amount)
+        else:
+            new = new.result() if isinstance(new, _Old) else new
+            if isinstance(owner, List | Dict):
+                owner.set_item(index, new)
+            elif owner_of(type(owner)) is Owner.MODEL:
+                owner[index] = definite(new)
+            elif owner_of(type(owner)).is_users and not _is_pythons_container(owner):
+                translated(type(owner).__setitem__)(owner, index, new)
+            else:
+                check_is_certain()
+                owner[index] = new
+        current().note_effects()
+
+    def __delitem__(self, index: Any) -> None:
+        if isinstance(self.__owner, List | Dict):
+            self.__owner.delete_item(index)
+        else:
+            check_is_certain()
+            del self.__owner[index]
+
+    def __getattr__(self, name: str) -> _Old:
+        owner = self.__owner
+        if name == "next" and isinstance(owner, Scalar):
+            return _Old(lambda: owner.now, is_cell=True)
+        return _Old(lambda: value(getattr(owner_for(owner, name), name)), is_cell=False)
+
+    def __setattr__(self, name: str, new: Any) -> None:
+        owner = self.__owner
+        if isinstance(new, _Old) and new.is_addition:
+            owner.next = getattr(operator, f"i{new.operator}")(owner.next, new.amount)
+        else:
+            _set_attribute(owner, name, new.result() if isinstance(new, _Old) else new)
+        current().note_effects()
+
+
+def _set_attribute(owner: Any, name: str, new: Any) -> None:
+    if isinstance(owner, Expr) or owner_of(type(owner)) is Owner.MODEL:
+        if name != "next" and (type(owner).__setattr__ in (ReadOnly.__setattr__, object.__setattr__)):
+            refuse(f"{owner!r}.{name} cannot be set, and would not change the state")
+        setattr(owner, name, definite(new))
+        return
+    if isinstance(getattr(owner, "__dict__", {}).get(name), VariableBase | Handle):
+        refuse(f"{name} is a variable of the machine; write {name}[...] = ... or, for one cell, {name}.next = ...")
+    attribute = getattr(type(owner), name, None)
+    if isinstance(attribute, property) and attribute.fset is not None:
+        translated(attribute.fset)(owner, new)
+    else:
+        check_is_certain()
+        setattr(owner, name, new)
+
+
+# ---- attributes
+
+
+def owner_for(owner: Any, name: str) -> Any:
+    """Return an object whose attribute ``name`` is what Python would get from ``owner``."""
+    owner = checked(owner)
+    if name in ("next", "now"):
+        return variable_of(owner)
+    owner = definite(owner)
+    if isinstance(owner, Container):
+        return _with(name, getattr(owner, name) if hasattr(owner.kind, name) else getattr(owner.kind(), name))
+    if isinstance(owner, Expr) and isinstance(owner.type, EnumType) and not hasattr(Expr, name):
+        members: list[enum.Enum] = list(owner.type.members)
+        if all(hasattr(member, name) for member in members):
+            return _with(name, _for_each_member(lift(owner), members, name))
+    attribute = getattr(sort_of(owner) or type(owner), name, None)
+    if isinstance(attribute, FunctionType) and sort_of(owner) is not None and owner_of(attribute).is_users:
+        return _with(name, MethodType(attribute, owner))
+    if (
+        isinstance(attribute, property)
+        and attribute.fget is not None
+        and translated(attribute.fget) is not attribute.fget
+    ):
+        return _with(name, translated(attribute.fget)(owner))
+    if _is_pythons_container(owner) and name in _CHANGING:
+        check_is_certain()
+    elif (type(owner), name) in ((dict, "get"), (dict, "copy"), (list, "copy"), (set, "copy")) or (
+        type(owner) in (list, tuple) and name in ("index", "count")
+    ):
+        return owner_for(adopted(owner), name)
+    return owner
+
+
+def _with(name: str, attribute: Any) -> SimpleNamespace:
+    return SimpleNamespace({name: attribute})
+
+
+def _for_each_member(subject: Expr, members: list[enum.Enum], name: str) -> Any:
+    """Return the attribute ``name`` of the member that ``subject`` is. For a method, return one that does so."""
+
+    def select(attribute_of: Callable[[Any], Any]) -> Any:
+        return items.one_of([(subject == member, attribute_of(member)) for member in members])
+
+    if callable(getattr(members[0], name)):
+        return lambda *arguments: select(lambda member: translated(getattr(member, name))(*arguments))
+    return select(operator.attrgetter(name))

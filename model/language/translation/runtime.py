@@ -1,0 +1,149 @@
+"""The names that translated code calls. `syntax` writes those calls."""
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Any
+
+from model.language.translation.calls import argument, arguments, callee, keywords, result, spread, statement
+from model.language.translation.comparisons import truth
+from model.language.translation.conditions import Condition, negation
+from model.language.translation.containers import Dict, List, Set
+from model.language.translation.flow import (
+    begin_function,
+    chosen,
+    end_function,
+    fail,
+    first,
+    is_alive,
+    is_certain,
+    join,
+    leave_function,
+    second,
+    split,
+    tested,
+)
+from model.language.translation.items import Item, concatenated, numbered
+from model.language.translation.iteration import Generated, assume, items_of
+from model.language.translation.loops import end_closed_loop, end_loop, end_passes, leave_loop, leave_pass, passes
+from model.language.translation.operators import (
+    Target,
+    binary,
+    compare,
+    flattened,
+    in_place,
+    item,
+    owner_for,
+    unary,
+    unpacked,
+    value,
+    variable_of,
+)
+from model.language.translation.reading import current, refuse
+from model.language.translation.values import Element, is_tuple, with_name
+from model.language.translation.words import condition_of
+
+__all__ = [
+    "Generated",
+    "Target",
+    "argument",
+    "arguments",
+    "assigned",
+    "assume",
+    "begin_function",
+    "binary",
+    "callee",
+    "chosen",
+    "collected",
+    "compare",
+    "condition_of",
+    "dictionary",
+    "display",
+    "effects",
+    "end_closed_loop",
+    "end_function",
+    "end_loop",
+    "end_passes",
+    "fail",
+    "first",
+    "flattened",
+    "in_place",
+    "is_alive",
+    "is_certain",
+    "is_false",
+    "is_sequence",
+    "item",
+    "join",
+    "keywords",
+    "leave_function",
+    "leave_loop",
+    "leave_pass",
+    "owner_for",
+    "part",
+    "passes",
+    "refuse",
+    "result",
+    "second",
+    "split",
+    "spread",
+    "statement",
+    "tested",
+    "truth",
+    "unary",
+    "unpacked",
+    "value",
+    "variable_of",
+]
+
+part = slice
+"""``a:b`` in a subscript."""
+
+
+def effects() -> int:
+    """Return how often the body has had an effect so far."""
+    return current().effects
+
+
+def is_false(operand: Any) -> Condition:
+    """Return ``not operand``."""
+    return negation(truth(operand))
+
+
+def is_sequence(subject: Any, length: int) -> bool:
+    """Return whether ``subject`` matches a pattern of ``length`` items."""
+    if not is_tuple(subject):
+        refuse("a pattern with several items takes a tuple; test the length of a list with if")
+    return len(subject) == length
+
+
+def assigned(name: str, new: Any) -> Any:
+    """Return what ``name = new`` stores."""
+    if isinstance(new, Element) and new.turn is None:
+        new._name = name
+    return with_name(name, new)
+
+
+def display(kind: str, parts: Iterable[tuple[bool, Any]]) -> List | Set:
+    """Return ``[a, *b]`` or ``{a, *b}``. Each part says whether it has a star."""
+    items: list[Item] = []
+    for has_star, given in parts:
+        items = concatenated(items, items_of(given) if has_star else numbered([given]))
+    return List(items) if kind == "list" else Set(items)
+
+
+def dictionary(pairs: Iterable[tuple[Any, ...]]) -> Dict:
+    """Return ``{key: value, **other}``, for which ``pairs`` is ``((key, value), (other,))``."""
+    found = Dict()
+    for pair in pairs:
+        entries = [pair] if len(pair) == 2 else spread(owner_for(pair[0], "items").items())
+        for key, entry in entries:
+            found.set_item(key, entry)
+    return found
+
+
+def collected(kind: str, generator: Generated) -> List | Set | Dict:
+    """Return the result of a comprehension."""
+    items = [item for item in generator.items(may_write=True) if item.is_present is not False]
+    if kind == "dict":
+        return Dict.of_pairs(items)
+    items = [replace(item, value=with_name("value", item.value)) for item in items]
+    return List(items) if kind == "list" else Set(items)

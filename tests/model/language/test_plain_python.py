@@ -1,0 +1,213 @@
+"""A body in plain Python means what Python does with it."""
+
+import linecache
+import random
+
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+
+from model.language import SpecError
+from model.semantics import Semantics
+from tests.helpers.model.plain_python import Program, Programs, disagreement, machine_of
+
+WITHOUT_A_SEQUENCE = {
+    "logic": "require(held[a] and not free or 0 < free < 3)\nheld[a] = free or 2",
+    "a read after a write": "held[a] += 1\nif held[a] == 2:\n    phase[a] = Phase.RUNS",
+    "two writes": "held[a] = 1\nif free:\n    held[a] += 2\nif free > 2:\n    held[a] = 0",
+    "a sum after a write": "held[a] = 2\nfree.next = sum(held[j] for j in Job if j != a or free)",
+    "a swap": "before = free\nfree.next, held[a] = held[a], free\nheld[a] += before",
+    "an early return": "if phase[a] is Phase.NEW:\n    return\nrequire(free)\nheld[a] = 0",
+    "an element or None": "if holder is None:\n    holder.next = a\nheld[holder] += 1",
+    "a total": "total = 0\nfor j in Job:\n    for n in Node:\n        total += pods[j, n]\nfree.next = total",
+    "a flag": "ok = True\nfor j in Job:\n    if held[j] > 1:\n        ok = False\nrequire(ok)",
+    "independent passes": """
+        for n in Node:
+            pods[a, n] += 1
+            if pods[a, n] > 1:
+                free.next += pods[a, n]
+    """,
+    "a guard in a loop": "for j in Job:\n    if j != a:\n        require(held[j] < 2)",
+    "a search": "for j in Job:\n    if held[j] == 2:\n        break\nelse:\n    free.next = 9",
+    "a list": """
+        busy = []
+        for j in Job:
+            if held[j]:
+                busy.append(j)
+        for j in busy:
+            held[j] = len(busy)
+    """,
+    "a dictionary": "left = {}\nfor j in Job:\n    left[j] = held[j]\nleft[a] += 1\nfree.next = max(left.values())",
+    "a set": "used = {home[j] for j in Job if held[j]}\nfree.next = len(used - {home[a]})",
+    "extremes": "free.next = max((held[j] for j in Job if j != a), default=0) - min(held[a], 1)",
+    "match": """
+        match phase[a], held[a]:
+            case Phase.NEW, 0:
+                free.next = 7
+            case _, n:
+                free.next = n
+    """,
+    "texts": "verdict = 'fits' if free > 1 else 'waits'\nif verdict == 'fits':\n    held[a] = 5",
+    "the value of a member": "free.next = phase[a].value if phase[a].name != 'NEW' else 0",
+    "a product": "import itertools\nfor j, n in itertools.product(Job, Node):\n    if held[j]:\n        pods[j, n] = 0",
+}
+WITH_A_SEQUENCE = {
+    "first fit": "for j in Job:\n    if need[j] <= free:\n        free.next -= need[j]\n        held[j] += 1",
+    "a lazy filter": "for j in (k for k in Job if need[k] <= free):\n    free.next -= need[j]",
+    "the best so far": """
+        best, score = None, None
+        for j in Job:
+            if phase[j] is not Phase.RUNS and (score is None or held[j] > score):
+                best, score = j, held[j]
+        holder.next = best
+    """,
+    "the last element": "for j in sorted(Job, key=lambda j: held[j]):\n    pass\nholder.next = j",
+    "a plan of pairs": """
+        plan = []
+        for j in Job:
+            for n in Node:
+                if pods[j, n] and all(n != used for _, used in plan):
+                    plan.append((j, n))
+        for j, n in plan:
+            pods[j, n] = 7
+    """,
+    "nonlocal": """
+        room = free
+        def take(j):
+            nonlocal room
+            if need[j] > room:
+                return False
+            room -= need[j]
+            return True
+        for j in reversed(Job):
+            if take(j):
+                held[j] = room
+    """,
+    "one of two lists": "p, q = [], [a]\nit = p if free else q\nit.append(a)\nheld[a] = len(p) - len(q)",
+    "an alias": "one = [a]\nother = one\nif free:\n    other.append(a)\nheld[a] = len(one)",
+    "removing from the end": """
+        victims = sorted((j for j in Job if held[j]), key=lambda j: -held[j])
+        for victim in reversed(victims):
+            if sum(need[v] for v in victims if v != victim) >= free:
+                victims.remove(victim)
+        free.next = sum(need[v] for v in victims)
+    """,
+    "removing before a break": """
+        line = list(Job)
+        for j in line:
+            if held[j]:
+                line.remove(j)
+                break
+        holder.next = line[0]
+    """,
+    "zip": "for j, n in zip(sorted(Job, key=lambda j: held[j]), Node):\n    pods[j, n] += 1",
+    "slices": """
+        line = [j for j in Job if held[j]]
+        line.insert(1, a)
+        for j in line[1:free]:
+            held[j] = line.index(j)
+    """,
+    "defaultdict": """
+        import collections
+        load = collections.defaultdict(int)
+        for j in Job:
+            load[home[j]] += held[j]
+        free.next = load[home[a]] + len(load)
+    """,
+    "a named tuple": """
+        import collections
+        Offer = collections.namedtuple("Offer", "score job")
+        holder.next = min(Offer(held[j], j) for j in Job).job
+    """,
+    "a key that is a method": "left = {j: held[j] for j in Job}\nholder.next = max(left, key=left.get)",
+    "a guard in a sequence": "for j in Job:\n    free.next -= held[j]\n    require(free >= -1)",
+}
+REFUSED = {
+    "while": "while free:  # here\n    free.next -= 1",
+    "try": "if free:\n    try:  # here\n        held[a] = 1\n    finally:\n        pass",
+    "a range of the state": "for _ in range(free):  # here\n    held[a] += 1",
+    "a list that changes in its loop": """
+        line = list(Job)
+        for j in line:  # here
+            if held[j]:
+                line.remove(j)
+    """,
+    "the order of a set": "holder.next = next(iter({j for j in Job if held[j]}), None)  # here",
+    "a write in a comprehension": """
+        def take(j):
+            held[j] = 0  # here
+            return True
+        require(any(take(j) for j in Job))
+    """,
+    "a value of two types": "amount = 1 if free else 'none'\nheld[a] = amount  # here",
+    "a library that changes a list": "import heapq\nline = [3]\nif free:\n    heapq.heappush(line, 1)  # here",
+    "a generator that is used twice": """
+        busy = (j for j in Job if held[j])
+        require(any(busy))
+        require(any(busy))  # here
+    """,
+}
+
+
+@pytest.mark.parametrize("body", WITHOUT_A_SEQUENCE.values(), ids=WITHOUT_A_SEQUENCE)
+def test_an_action_without_a_sequence_needs_no_order_and_has_one_stage(body):
+    program = Program(body, is_ordered=False)
+    assert disagreement(program, states=40) is None
+    assert not machine_of(program).actions[0].later_stages
+
+
+@pytest.mark.parametrize("body", WITH_A_SEQUENCE.values(), ids=WITH_A_SEQUENCE)
+def test_a_sequence_is_pythons(body):
+    assert disagreement(Program(body), states=40) is None
+
+
+@pytest.mark.parametrize("name", ["first fit", "the best so far", "the last element", "zip"])
+def test_a_sequence_needs_an_ordered_sort(name):
+    with pytest.raises(SpecError, match="ordered=True"):
+        machine_of(Program(WITH_A_SEQUENCE[name], is_ordered=False))
+
+
+@pytest.mark.parametrize("body", REFUSED.values(), ids=REFUSED)
+def test_what_cannot_be_translated_is_an_error_in_its_line(body):
+    with pytest.raises(SpecError) as caught:
+        machine_of(Program(body))
+    assert "# here" in linecache.getline(caught.value.at.file, caught.value.at.line)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "assert free < 3",
+        "if free == 3:\n    raise ValueError",
+        "held[a] = min(need[j] for j in Job if free < 3)",
+        "held[a] = (4, 5, 6)[free]",
+        "held[a] = {0: 1, 1: 1, 2: 2}[free]",
+        "if free < 3:\n    amount = 1\nheld[a] = amount",
+        "for j in Job:\n    held[j] = free\n    assert held[a] < 3",
+    ],
+)
+def test_a_step_in_which_python_would_raise_is_not_well_defined(body):
+    semantics = Semantics(machine_of(Program(body)))
+    (check,) = (claim for claim in semantics.machine.properties if claim.is_generated)
+
+    def is_well_defined(free):
+        state = tuple(free if cell.variable.name == "free" else 0 for cell in semantics.cells)
+        states = [state, semantics.fire(semantics.instances[0], state)]
+        return all(semantics.evaluate(check.condition, reached, {}) for reached in states)
+
+    assert is_well_defined(2)
+    assert not is_well_defined(3)
+
+
+def test_a_simultaneous_loop_beside_plain_python_is_a_slip():
+    loop = "for j in Job:\n    held[j] = held[a] + 1"
+    assert not machine_of(Program(loop)).warnings
+    assert len(machine_of(Program(loop, claim="free > 0 or not free")).warnings) == 1
+
+
+@pytest.mark.extended
+@settings(max_examples=40, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
+@given(st.integers(0, 10**6), st.integers(1, 2))
+def test_a_drawn_program_agrees_with_python(seed, depth):
+    program = Programs(random.Random(seed), depth).draw()
+    assert disagreement(program) is None, program
