@@ -58,7 +58,8 @@ class Arrivals:
         for refusal in self.declined.elements():
             if refusal.most > self.largest[refusal.sort]:
                 beyond[refusal.sort].append(refusal)
-        return [min(refusals) for refusals in beyond.values() if len(refusals) >= _OFTEN]
+        often = (min(refusals) for refusals in beyond.values() if len(refusals) >= _OFTEN)
+        return [refusal._replace(most=self.largest[refusal.sort] + 1) for refusal in often]
 
 
 class Company:
