@@ -33,8 +33,11 @@ from model.driving.vocabulary import Vocabulary
 from model.explore.hypothesis_home import hypothesis_in_cache
 
 _BATCH: Final = 40
+"""How many mixes Hypothesis draws at a time. Starting it costs more than drawing."""
 _MAX_PREFIX: Final = 150
+"""A later point of a run is not remembered, because resuming there would repeat too many inputs."""
 _MAX_FEATURES: Final = 200_000
+"""Bounds the memory of each `_Corpus`."""
 _RANDOM_AFTER_PLAN: Final = 0.25
 """The share of the steered runs that go on at random, from a state that random runs seldom reach."""
 
@@ -47,12 +50,13 @@ class _Style(NamedTuple):
 
 
 _STYLES: Final = (
-    *(_Style(True, length, 2) for length in (15, 60, 200, 1500)),
-    _Style(True, 2000, 30),
-    *(_Style(False, length, 2) for length in (12, 50)),
-    _Style(False, 100, 15),
-    _Style(False, 1000, 100),
+    *(_Style(is_steady=True, length=length, patience=2) for length in (15, 60, 200, 1500)),
+    _Style(is_steady=True, length=2000, patience=30),
+    *(_Style(is_steady=False, length=length, patience=2) for length in (12, 50)),
+    _Style(is_steady=False, length=100, patience=15),
+    _Style(is_steady=False, length=1000, patience=100),
 )
+"""Short runs try many beginnings. Long and patient ones reach flaws that build up, such as a leak in each loop."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,7 +137,11 @@ class _Point:
 
 
 class _Corpus:
-    """A way to each feature of one family."""
+    """Remembers inputs that lead to each *feature* of one family, as a coverage-guided fuzzer does.
+
+    A feature is something that a run can reach, such as a state, or the third ``timeout`` of a run. `Generator._note`
+    has the eight families.
+    """
 
     def __init__(self, random: Random) -> None:
         self._random = random
@@ -274,6 +282,7 @@ class Generator:
         return call
 
     def _note(self, run: Run, before: Candidates, sent: list[Call], taken: Counter[object]) -> None:
+        """Add the features that the latest input has reached. ``sent`` leads there, and ``taken`` counts actions."""
         states, variables, sequences, counts, actions, choices, extremes, effects = self._corpora
         names = [tuple(call[0] for call in (each.input, *each.steps)) for each in run.exchanges[-3:]]
         taken.update(names[-1])

@@ -9,6 +9,19 @@ the spec has a way to the goal that begins with a step of its own, and that must
 - Or the scheduler never took any step.
 
 A driver need not end its workloads, so a way does not count if the first step that it lacks is such an end.
+
+For example, a spec promises that each gang is eventually replaced by real pods, and a scheduler allocates only the
+first placeholder of each. Run after run comes to rest where ``allocate`` is enabled. From there the spec has the way
+``allocate, replace``, and the input ``replace`` never became possible. The `Shortfall` names the goal and ``allocate``.
+
+These words are used below:
+
+- A *goal* is the condition of a ``sometimes``, ``eventually`` or ``leads_to`` property. The last two kinds are
+  *promised*. The first is only an *example* of what can happen, and may describe a fault.
+- A *rest* is a state in which the scheduler has done nothing more, although it has got each kind of event on offer.
+  A *dead end* is a rest in which no input has changed anything either.
+- A *way* is a run of the spec from a rest to a goal. Random walks find those, so one may be missed.
+- An action is *taken* if some run had it, or if the driver would not report it.
 """
 
 from __future__ import annotations

@@ -1,7 +1,26 @@
 """Steers runs to what has not been tested: an action that was hardly taken, or an input in a new situation.
 
-A plan is a path in the spec. Only its inputs can be sent, and the scheduler may not take the steps between them. So the
-plan is renewed after each reply, and steps that the scheduler keeps declining to take are left out of later plans.
+Random inputs seldom get far. For example, ``timeout(app2)`` needs a gang that holds only some of its slots. So we look
+in the spec for a path to that step, which is a *plan*:
+
+    submit(app1)  allocate(app1, ..)  allocate(app1, ..)  submit(app2)  allocate(app2, ..)  timeout(app2)
+
+Only the two ``submit`` and the ``timeout`` are *inputs*, which we can send. The others are the scheduler's own steps,
+and it may take different ones. So the plan is renewed after each reply. A reply that brings the goal no closer is a
+*setback*, and `Setbacks` leaves the steps that keep causing those out of later plans.
+
+These words are used below:
+
+- The *situation* of a gang or a node is the values of its own cells, roughly. A *key* is a number that stands for an
+  action in the situation of its first argument, such as "timeout of a gang that holds some slots". See `situations`.
+- A *goal* is an action that was seldom taken, or an input whose key was seldom sent. A key is *settled* if it is no
+  goal any more.
+- In *round* n, each key is to be sent n times. The next round begins when no goal is in reach of the initial state.
+- An *event* is an input that is no action of the spec, such as a clock tick. No plan has events. Where a plan begins
+  with a step of the scheduler, we send the event that has most often caused that step.
+- An *instance* is an action with its arguments, as a number. ``words.calls`` has those that are inputs.
+
+Steering only chooses among the inputs that the spec enables. A mistake here makes a test weaker, but never wrong.
 """
 
 from __future__ import annotations
@@ -22,11 +41,13 @@ from model.driving.situations import Situations
 from model.driving.vocabulary import Vocabulary
 
 _RUN_LENGTH: Final = 100
+"""The most steps of planning in one run. A plan that is renewed again and again must not use up the test."""
 _WORK_PER_INPUT: Final = 30_000
 """With this allowance, planning takes about as long as a fast driver does."""
 _OVERDRAFT: Final = 20_000_000
 """A run that has begun may exceed the allowance by this much, because its goal may be several searches away."""
 _MOST_KEYS: Final = 200_000
+"""Bounds the memory. A spec with so many situations gives random inputs enough that is new."""
 _TIMES_TAKEN: Final = 2
 """An action that was taken less often for each round is a goal."""
 
@@ -50,10 +71,13 @@ class Steering:
         """Those that are no goals in this round, because they were sent often enough or seem out of reach."""
         self._setbacks = Setbacks()
         self._events: Counter[object] = Counter()
+        """How often each event was sent."""
         self._effects: Counter[tuple[object, object]] = Counter()
         """How often each event was followed by each action, or under None by any."""
         self._resting_phases: set[int] = set()
+        """The values of variables such as a loop's phase that were seen after a reply. Only then can an input come."""
         self._is_overdue = False
+        """Whether the latest reply has lacked a step of the plan."""
 
     @property
     def round(self) -> int:
@@ -67,6 +91,7 @@ class Steering:
 
     @property
     def _allowance(self) -> int:
+        """The work that planning may still do. Each input of the test earns some."""
         return _WORK_PER_INPUT * self._counts.inputs - self._planner.work
 
     def note(self, run: Run, before: Candidates, call: Call, *, is_declined: bool) -> None:
@@ -147,6 +172,10 @@ class Steering:
         return self._actions[plan[-1].instance] in _reported(run)
 
     def _search(self, run: Run, first: Mask, rare: tuple[str, ...]) -> list[Step]:
+        """Return a plan for one of the ``rare`` actions, or without those for an input whose key is not settled.
+
+        It relies only on actions that the scheduler has been seen to take. It is empty if none was found.
+        """
         words = self._words
         seen = tuple(action for action in self._action_names if self._times_taken(action, run))
         query = Query(
@@ -171,6 +200,7 @@ class Steering:
         return possible | ~self._mask(self._words.inputs) if self._offered_events(run) else possible
 
     def _next_input(self, plan: list[Step], run: Run) -> Call:
+        """Return the plan's first step if it is an input, and otherwise an event that may cause that step."""
         if call := self._words.calls.get(plan[0].instance):
             return call
         action = self._actions[self._expected(plan)[0].instance]
@@ -208,6 +238,7 @@ class Steering:
         return call in run.offers and step.key == self._situations.key(call, run.candidates)
 
     def _note_expected_steps(self, plan: list[Step], run: Run) -> None:
+        """Forget the earlier misses of each planned step that the latest reply has."""
         reported = _reported(run)
         for step in self._expected(plan):
             if self._actions[step.instance] in reported:

@@ -1,4 +1,22 @@
-"""Calls a user's driver: a class, ``FILE.py:NAME`` or ``exec:COMMAND``. Each gives the same plain replies."""
+"""Calls a user's driver: a class, ``FILE.py:NAME`` or ``exec:COMMAND``. Each gives the same plain replies.
+
+A *driver* is the user's adapter to a scheduler under test. A test asks it for a new scheduler, and then passes it one
+input after another:
+
+    connection = connect("driver.py:Driver", {"quota": 3}, options={})
+    connection.start(seed=7, seconds=10)                # Reply(inputs=("submit", "finish"))
+    connection.perform(("submit", "app1"), seconds=10)  # Reply(steps=[("allocate", "app1", "node1")])
+
+There is one `Connection` for each place in which the driver can run:
+
+    _Local    a class in this process
+    _InFile   a class in a file, which another process imports. A `_Local` runs there, and this class forwards to it.
+    _Piped    a program in any language, which exchanges lines of JSON
+
+Two kinds of error must not be confused. A crash or a hang of the scheduler is a PolicyError, and fails the test. A
+driver that is written wrongly, or that refuses the parameters, gives an InputError, which is no verdict on the code.
+Nothing here knows the spec: `model.driving` judges the replies.
+"""
 
 from __future__ import annotations
 
@@ -193,6 +211,7 @@ class _Local:
         return {name: _plain(each() if callable(each) else each) for name, each in found.items()}
 
     def _reply(self, call: Callable[[], dict[str, object]], seconds: float) -> Reply:
+        """Run ``call`` under the guards, add what the driver reports after every call, and check the shapes."""
         threads = self._threads = self._threads or ThreadWatch(self._innocent)
 
         def collect() -> dict[str, object]:
@@ -262,6 +281,8 @@ def _plain(value: Any) -> object:
 
 
 class _InFile:
+    """A driver in the process of its file. That process can be killed after a hang, and forked for a fresh copy."""
+
     def __init__(
         self,
         name: str,
@@ -300,6 +321,8 @@ class _InFile:
 
 
 class _Piped:
+    """A driver that is a program. It starts at the first call, and again after it has crashed or hung."""
+
     def __init__(
         self,
         name: str,
