@@ -108,7 +108,7 @@ def test_the_mildest_setting_that_ends_a_ring_is_found(tmp_path):
 def test_undecided_draws_are_no_evidence_for_a_setting(tmp_path):
     result = gangproof.review_cluster(saved(tmp_path, FLAWED["memory without a LocalQueue"][1]), draws=FEW)
     setting, text = result.draws.breaking.settings.found, " ".join(str(result).split())
-    assert setting.undecided >= FEW / 2
+    assert 0 < setting.undecided < FEW
     assert "This setting may remove it" in text
     assert f"in none of {FEW - setting.undecided} workload" in text
 
