@@ -49,8 +49,9 @@ _KEYS_BY_DOMAIN: Final = {
 _OTHER_DOMAINS: Final = """
     amazon.com amazonaws.com apache.org aws.com azure.com cluster-autoscaler.kubernetes.io codeflare.dev gke.io
     google.com huawei.com k8s.aws k8s.io karpenter.k8s.azure sigs.k8s.io x-k8s.io
+    apps autoscaling batch policy
 """
-"""The domains that are in no public key or kind, but that a reader looks for at the end of a domain."""
+"""The domains that a reader looks for at the end of another, and the API groups that have no dot."""
 
 KEY_PREFIXES: Final = (
     "cloud.google.com/default-compute-class",
@@ -109,7 +110,8 @@ def domains() -> frozenset[str]:
     paths = (text for text in (*label_keys(), *_literals()) if re.match(r"[a-z0-9][\w.-]*\.[a-z]+/", text))
     of_keys = (path.partition("/")[0] for path in (*paths, *KEY_PREFIXES))
     groups = (*(kind.rpartition("/")[0] for kind in table().kinds), *table().other_kinds)
-    return frozenset({*of_keys, *groups, *_KEYS_BY_DOMAIN, *_OTHER_DOMAINS.split()})
+    literal = (text for text in _literals() if re.fullmatch(r"[a-z0-9.-]+\.(ai|aws|com|dev|io|org|sh)", text))
+    return frozenset({*of_keys, *groups, *literal, *_KEYS_BY_DOMAIN, *_OTHER_DOMAINS.split()})
 
 
 @functools.cache
