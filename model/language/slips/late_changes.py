@@ -19,6 +19,7 @@ something else.
 
 import ast
 import contextlib
+import copy
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
@@ -29,6 +30,7 @@ from model.language.slips.names import Names
 from model.language.terms.amendments import amending
 from model.language.terms.components import Action
 from model.language.terms.properties import Property
+from model.language.terms.shapes import Shapes
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -73,14 +75,13 @@ def _assigned_in_loops(names: Names) -> Iterator[str]:
 
 def _would_differ[Part: (Action, Property)](machine: Machine, part: Part, changed: Iterable[Binding]) -> bool:
     """Return whether ``part`` is something else if its body sees the present values of the ``changed`` places."""
-    from model.language.variations.rerunning import differ
-    from model.language.variations.variation import Variation
-
     assert part.rerun is not None
-    scratch = Variation(machine.without_slips())  # a body may add variables to the machine that reads it
+    scratch = machine.without_slips()
+    for field in machine._CHANGEABLE:  # a body may add variables to the machine that reads it
+        setattr(scratch, field, copy.copy(getattr(machine, field)))
     try:
         with _at_present_values(changed), amending(scratch, scratch._amendments):
-            return differ(scratch, part, part.rerun())
+            return Shapes(part.name, getattr(machine, "_successors", {})).differ(part, part.rerun())
     except SpecError:
         return True
 

@@ -5,7 +5,6 @@ Each action and property has a ``rerun``, which records its body again and repea
 
 from __future__ import annotations
 
-import enum
 import functools
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace
@@ -18,12 +17,11 @@ from model.language.python.origins import Call
 from model.language.python.redirection import code_of
 from model.language.terms.amendments import AMENDING, Amendments, amending
 from model.language.terms.components import Action
-from model.language.terms.definitions import expressions_of
 from model.language.terms.environments import Environment, Rerun
-from model.language.terms.expressions import Const, Expr, Let, Lookup, Op, Quantified, Read, Symbol
+from model.language.terms.expressions import Expr
 from model.language.terms.properties import Property
+from model.language.terms.shapes import Shapes, ShapesByName, is_enabled_of, roots_of
 from model.language.terms.types import EnumType
-from model.language.terms.variables import VariableBase
 from model.language.terms.walking import children, walk
 
 if TYPE_CHECKING:
@@ -79,7 +77,7 @@ def differ(machine: Variation, first: Action | Property, second: Action | Proper
     """Return whether two readings of one part state something else."""
     if first is second:
         return False
-    shapes = _Shapes(first.name, machine._successors)
+    shapes = Shapes(first.name, machine._successors)
     if isinstance(first, Action) and isinstance(second, Action) and (first.charges or second.charges):
         return shapes.differ(replace(first, updates=with_charges(first)), replace(second, updates=with_charges(second)))
     return shapes.differ(first, second)
@@ -87,11 +85,11 @@ def differ(machine: Variation, first: Action | Property, second: Action | Proper
 
 def compared(old: Action, new: Action) -> Callable[[Expr], bool] | None:
     """If the actions differ, return a test of whether ``old`` has an expression. They may be of unrelated machines."""
-    shapes = _ShapesByName(old.name, {})
+    shapes = ShapesByName(old.name, {})
     if old is new or not shapes.differ(old, new):
         return None
-    known = set(map(shapes._of, _own_expressions(old)))
-    return lambda expr: shapes._of(expr) in known
+    known = set(map(shapes.number_of, _own_expressions(old)))
+    return lambda expr: shapes.number_of(expr) in known
 
 
 def _check_repeats[Part: (Action, Property)](machine: Variation, part: Part, rerun: Rerun[Part]) -> None:
@@ -109,7 +107,7 @@ def _check_repeats[Part: (Action, Property)](machine: Variation, part: Part, rer
 def in_place_of(old: Action, new: Action) -> Action:
     """Return ``new``. If its guard is ``enabled`` of the action that it replaces, ``rerun`` keeps that meaning."""
     before, own = old.rerun, new.rerun
-    refers_to_old = any(_is_enabled_of(each, new.name) for guard in new.guards for each in walk(guard.condition))
+    refers_to_old = any(is_enabled_of(each, new.name) for guard in new.guards for each in walk(guard.condition))
     if before is None or own is None or not refers_to_old:
         return new
 
@@ -120,11 +118,6 @@ def in_place_of(old: Action, new: Action) -> Action:
         return own()
 
     return replace(new, rerun=Rerun(rerun, before.environments + own.environments))
-
-
-def _is_enabled_of(expr: Expr, action: str) -> bool:
-    meaning = expr.stands_for
-    return meaning is not None and meaning.but is None and meaning.actions[0].name == action
 
 
 def check_is_current(part: Action | Property, amendments: Amendments) -> None:
@@ -149,19 +142,13 @@ def check_is_current(part: Action | Property, amendments: Amendments) -> None:
 def _own_expressions(part: Action | Property) -> Iterator[Expr]:
     """Yield each expression of ``part``, but not the guards that ``enabled`` has copied."""
     seen: set[int] = set()
-    todo = _roots(part)
+    todo = roots_of(part)
     while todo:
         expr = todo.pop()
         if id(expr) not in seen and expr.stands_for is None:
             seen.add(id(expr))
             todo += children(expr)
             yield expr
-
-
-def _roots(part: Action | Property) -> list[Expr]:
-    if isinstance(part, Action):
-        return [*(guard.condition for guard in part.guards), *expressions_of(part.updates)]
-    return [root for root in (part.trigger, part.condition, *part.remarks.rank) if root is not None]
 
 
 def _builder(expr: Expr, codes: Mapping[int, CodeType], checked: set[Call]) -> CodeType | None:
@@ -173,68 +160,3 @@ def _builder(expr: Expr, codes: Mapping[int, CodeType], checked: set[Call]) -> C
         return None
     checked.add(expr.origin.call)
     return next((call.code for call in expr.origin.call.stack() if id(call.code) in codes), None)
-
-
-class _Shapes:
-    """Numbers expressions, so that two runs of one body get the same numbers."""
-
-    def __init__(self, owner: str, successors: Mapping[int, VariableBase]) -> None:
-        self._owner = owner
-        self._successors = successors
-        self._numbers: dict[object, int] = {}
-        self._known: dict[int, int] = {}
-
-    def differ(self, first: Action | Property, second: Action | Property) -> bool:
-        """Return whether the two state something else."""
-        return self._of_part(first) != self._of_part(second)
-
-    def _of_part(self, part: Action | Property) -> object:
-        shapes = [self._of(each) for each in _roots(part)]
-        if isinstance(part, Property):
-            return shapes
-        cells = [(self._variable(u.variable), u.adds, [self._of(i) for i in u.indices]) for u in part.updates]
-        return shapes, cells, [self._of(each) for each in part.choices]
-
-    def _of(self, expr: Expr) -> int:
-        if id(expr) not in self._known:
-            self._known[id(expr)] = self._numbers.setdefault(self._key(expr), len(self._numbers))
-        return self._known[id(expr)]
-
-    def _key(self, expr: Expr) -> object:
-        meaning = expr.stands_for
-        if meaning is not None and not _is_enabled_of(expr, self._owner):
-            return meaning.actions[0].name if meaning.but is None else meaning.but
-        below = (expr.definition.body, *expr.arguments) if isinstance(expr, Let) else children(expr)
-        return self._label(expr), *map(self._of, below)
-
-    def _label(self, expr: Expr) -> object:
-        match expr:
-            case Const(raw=raw):
-                return raw
-            case Symbol(domain=domain):
-                return expr.name, domain.__name__ if isinstance(domain, enum.EnumType) else domain
-            case Read(variable=variable):
-                return self._variable(variable)
-            case Lookup(table=table):
-                return "table", id(table)
-            case Op(op=op) | Quantified(kind=op):
-                return op
-        return type(expr)
-
-    def _variable(self, variable: VariableBase) -> object:
-        return "variable", variable.name if variable.is_local else id(self._successors.get(id(variable), variable))
-
-
-class _ShapesByName(_Shapes):
-    """Each build of a spec has its own sorts, tables and variables. Here they count by their names."""
-
-    def _label(self, expr: Expr) -> object:
-        match expr:
-            case Symbol(domain=type() as domain):
-                return expr.name, domain.__name__
-            case Lookup(table=table):
-                return "table", table.name, tuple(table.values.items())
-        return super()._label(expr)
-
-    def _variable(self, variable: VariableBase) -> object:
-        return "variable", variable.name
