@@ -55,6 +55,8 @@ _IGNORED: Final = {
     "ReqGRES": "ask for no GPUs without AllocTRES or AllocGRES",
 }
 """Columns that would change the result, and what holds for the jobs that use them."""
+_REQUESTS: Final = ("ReqMem", "ReqGRES")
+"""The ignored columns that hold a part of a job's request. Without it, jobs would fit where they do not."""
 _RANKS: Final = ("Priority", "QOS")
 _NAMES: Final = (
     *(column.name for each in _CHOICES.values() for column in each),
@@ -137,6 +139,7 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
         )
     for note in rows.notes():
         found = found.with_assumption(note, file)
+    found = found.with_doubts([InputWarning(text, file) for text in rows.lost_requests(harmless)])
     found = found.with_doubts(columns_beyond_sacct(file, text, harmless))
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
 
@@ -196,10 +199,18 @@ class _Rows:
             raise NoJob("it never started")
         return {field: _whole(cell, self.columns[field].name) for field, cell in cells.items() if cell}
 
+    def lost_requests(self, harmless: Set[str]) -> Iterator[str]:
+        """Yield a warning on each column with a request that some jobs lack, unless the user calls it ``harmless``."""
+        for column in _REQUESTS:
+            if (jobs := self._ignored[column]) and column_key(column) not in harmless:
+                advice = f"export the column AllocTRES too, or pass --column ignore={column}"
+                yield f"the column {column} is not read, so {jobs:,} jobs {_IGNORED[column]}; {advice}"
+
     def notes(self) -> Iterator[str]:
         """Yield a note on each ignored column that would change the result."""
         for column, jobs in self._ignored.items():
-            yield f"ignoring the column {column}: {jobs:,} jobs {_IGNORED[column]}"
+            if column not in _REQUESTS:
+                yield f"ignoring the column {column}: {jobs:,} jobs {_IGNORED[column]}"
         for column, ranks in self._ranks.items():
             if len(ranks) > 1:
                 yield f"ignoring the column {column}: all jobs have the same priority"

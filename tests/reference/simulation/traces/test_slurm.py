@@ -109,6 +109,15 @@ def test_a_replay_applies_constraints_or_is_unknown(tmp_path, constraint, label,
     assert (max(row["wait_ms"] for row in result.rows), result.exit_status) == (longest_wait, status)
 
 
+@pytest.mark.parametrize(("column", "cell"), [("ReqGRES", "gpu:4"), ("ReqMem", "64Gn")])
+def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cell):
+    (file := tmp_path / "sacct.txt").write_text(
+        f"JobID|Submit|Start|End|NCPUS|{column}\n1|{NINE}|{NINE}|{TEN}|2|{cell}\n"
+    )
+    assert gp.simulate_cluster(file, nodes=NODES).exit_status == 3
+    assert gp.simulate_cluster(file, nodes=NODES, columns={"ignore": column}).exit_status == 0
+
+
 def swf(job, submit, run, status, more=""):
     return f"{job} {submit} 0 {run} 4 -1 -1 4 -1 -1 {status} 1 1 -1 1 -1 -1 -1{more}\n"
 
