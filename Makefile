@@ -175,7 +175,7 @@ external-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/review/snapshots \
 		tests/gangproof/designs/reproduction/test_manifests_real.py tests/gangproof/review/test_claims_real.py \
 		tests/gangproof/systems/moves/test_moves_real.py tests/gangproof/review/draws/test_drawn_real.py \
-		tests/reference/manifests/test_refused_pods.py
+		tests/reference/manifests/test_refused_pods.py tests/gangproof/review/test_page_real.py
 
 external-kueue: $(READY) $(KUBERNETES_BIN)/kubectl peer-kueue
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/reference/schedulers/kueue -k real_kueue
