@@ -84,12 +84,17 @@ def able_to_end(search: Search, end: Node, budget: Budget) -> Flags:
     return able_to_reach(search, Graphs(search, no_fairness, budget), end, budget)
 
 
-def explains_a_missed_end(machine: Machine, violated: str) -> bool:
-    """Whether the ``violated`` property shows a deadlock, an invalid step, or a lack of progress that is not known."""
+def explains_a_missed_end(machine: Machine, violated: str, *, even_if_known: bool = False) -> bool:
+    """Whether the ``violated`` property shows a deadlock, an invalid step, or a lack of progress that is not known.
+
+    ``even_if_known`` is for a plain check and a diff, which report a known violation like any other.
+    """
     if violated in BUILT_IN:
         return True
+    if violated in machine.known_violations and not even_if_known:
+        return False
     progress = (claim for claim in machine.properties if claim.kind.is_liveness or claim.kind is PropertyKind.POSSIBLE)
-    return violated not in machine.known_violations and any(claim.name == violated for claim in progress)
+    return any(claim.name == violated for claim in progress)
 
 
 def must_reach_its_end(machine: Machine) -> bool:

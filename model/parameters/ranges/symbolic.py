@@ -58,13 +58,18 @@ class SymbolicSearch:
         """The sets that have ``case``."""
         return self._diagrams.circuit.every(self.graph.union(self.graph.satisfying(condition)) for condition in case)
 
-    def hiding_a_deadlock(self) -> Sets:
-        """The sets with a sign that steps which go on for ever hide a deadlock. `violations` must have run."""
+    def hiding_a_deadlock(self, *, counts_known: bool = True) -> Sets:
+        """The sets with a sign that steps which go on for ever hide a deadlock. `violations` must have run.
+
+        ``counts_known`` says that the caller reports known violations too, so that they need no further sign.
+        """
         signs = self._opened.deadlock_signs
         found = self.having([signs.stuck])
         if signs.end is not None:
             explained = self._diagrams.circuit.some(
-                sets for name, sets in self.violating.items() if explains_a_missed_end(self._program.machine, name)
+                sets
+                for name, sets in self.violating.items()
+                if explains_a_missed_end(self._program.machine, name, even_if_known=counts_known)
             )
             found |= self.graph.union(self.graph.unable_to_reach(signs.end)) & ~explained
         return found
@@ -79,7 +84,7 @@ class SymbolicSearch:
         for key, case in findings.cases.items():
             if (having := self.having(case)).satisfiable():
                 findings.with_case[key] = diagrams.nearest(having)
-        hiding = self.hiding_a_deadlock()
+        hiding = self.hiding_a_deadlock(counts_known=False)  # the draws do not
         if hiding.satisfiable():
             findings.hidden_deadlock = diagrams.nearest(hiding)
         findings.undecided = {name for name, sets in self.undecided.items() if sets.satisfiable()}

@@ -129,6 +129,13 @@ def test_a_violation_that_is_excused_earns_no_other_pass():
         assert_holds(unselected, only=["deadlock_free"], quota=3)
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize("quota", [3, Between(1, 5_000)], ids=str)
+def test_marking_a_violation_as_known_does_not_change_a_diff(quota):
+    plain, known = pausing(resumes_below=3, claim="end"), pausing(resumes_below=3, claim="known")
+    assert gangproof.diff(known, known, quota=quota).outcome is gangproof.diff(plain, plain, quota=quota).outcome
+
+
 @pytest.fixture
 def no_room_for_the_graph(monkeypatch):
     """The searches fit in memory, but the check that each state can end does not."""
