@@ -34,7 +34,7 @@ class Design:
     def spec(self):
         flaw, design = self.flaw, self
 
-        def pool(jobs: int = 2, size: int = 2, quota: int = 4, is_checked: bool = True) -> Machine:
+        def pool(jobs: int = 2, size: int = 3, quota: int = 4, is_checked: bool = True) -> Machine:
             if design.rejects_misfits and size > quota > 0:
                 raise ValueError("a gang must fit")
             m = Machine("pool")
@@ -51,9 +51,9 @@ class Design:
             def start(j: Job):
                 fits = (used() + size <= quota) | (limit[j] == 0)  # 0 means that no quota is set
                 if flaw == "three gangs":
-                    fits = fits | (count_(runs[k] for k in Job) >= 2)
+                    fits = fits | (count_(~done[k] for k in Job) >= 3)
                 if flaw == "scope":
-                    fits = fits | (limit[j] == 3)
+                    fits = fits | (limit[j] == 5)
                 is_free = flaw == "second gang" or (flaw == "switch" and not is_checked)
                 require(~runs[j], ~done[j], fits | (is_free & (limit[j] >= 0)))
                 runs[j] = True
@@ -94,7 +94,7 @@ class Design:
             def no_partial_gang():
                 return all_(~runs[j] | (pods[j] == size) for j in Job)
 
-            m.scope("tight", "One gang at a time.", quota=3)
+            m.scope("roomy", "A second gang almost fits.", quota=5)
             m.main(design.main)
             m.known_violation(*design.known)
             return m
