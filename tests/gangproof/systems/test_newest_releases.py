@@ -286,3 +286,74 @@ def test_preemption_for_a_pod_group_is_in_doubt_where_kubernetes_ranks_nodes(fil
     result = gangproof.schedule(file(node("n"), group, *members, victim, running(f"kube-scheduler:v{release}")))
     assert result.placement.evictions
     assert bool(result.doubts) is is_in_doubt
+
+
+def bound(name, cpu, metadata=None, **spec):
+    return obj("v1", "Pod", name, metadata, spec=pod_spec(cpu, nodeName="n", **spec), status={"phase": "Running"})
+
+
+def small_victims():
+    """YuniKorn needs three victims for the pod."""
+    children = [{"name": "owed", "resources": {"guaranteed": {"vcore": 4}}}, {"name": "other"}]
+    root = {"name": "root", "submitacl": "*", "queues": children}
+    text = json.dumps({"partitions": [{"name": "default", "queues": [root]}]})
+    victims = [
+        bound(name, 1, {"labels": {"queue": "root.other", "applicationId": name}}, schedulerName="yunikorn")
+        for name in "abcd"
+    ]
+    labels = {"queue": "root.owed", "applicationId": "big"}
+    pod = obj("v1", "Pod", "big", {"labels": labels}, spec=pod_spec(3, schedulerName="yunikorn"))
+    return [node("n"), obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": text}), *victims, pod]
+
+
+def repelled_reclaimer():
+    api = "scheduling.volcano.sh/v1beta1"
+    conf = "actions: allocate, reclaim\ntiers: [{plugins: [{name: gang}, {name: predicates}, {name: proportion}]}]"
+    term = {"topologyKey": HOST, "labelSelector": {"matchLabels": {"app": "old"}}}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    objects = [node("n"), obj("v1", "ConfigMap", "volcano-scheduler-configmap", data={"volcano-scheduler.conf": conf})]
+    for name in ("old", "new"):
+        objects += [obj(api, "Queue", name, spec={}), obj(api, "PodGroup", name, spec={"queue": name, "minMember": 1})]
+    old, new = ({"annotations": {"scheduling.k8s.io/group-name": n}, "labels": {"app": n}} for n in ("old", "new"))
+    pod = obj("v1", "Pod", "p", new, spec=pod_spec(2, schedulerName="volcano", affinity=affinity))
+    return [*objects, pod, *(bound(name, 2, old, schedulerName="volcano") for name in "ab")]
+
+
+def hosts(*flavors):
+    topology = kueue_object("Topology", "hosts", {"levels": [{"nodeLabel": HOST}]})
+    flavor = {"nodeLabels": {"pool": "a"}, "topologyName": "hosts"}
+    _, queue, local = queues(flavor=flavor)
+    quotas = [{"name": name, "resources": [{"name": "cpu", "nominalQuota": 4}]} for name in flavors]
+    queue["spec"]["resourceGroups"][0]["flavors"] = quotas
+    return [node("n", pool="a"), topology, queue, local, *(kueue_object("ResourceFlavor", f, flavor) for f in flavors)]
+
+
+def incomplete_slice():
+    slices = {"kueue.x-k8s.io/podset-slice-required-topology": HOST, "kueue.x-k8s.io/podset-slice-size": "3"}
+    return [*hosts("f"), job(pods=4, cpu=1, annotations=slices)]
+
+
+def ray_cluster_without_room():
+    workers = {"groupName": "w", "replicas": 2, "template": {"spec": pod_spec(2)}}
+    spec = {"headGroupSpec": {"template": {"spec": pod_spec(1)}}, "workerGroupSpecs": [workers]}
+    return [node("n"), *queues(), obj("ray.io/v1", "RayCluster", "r", {"labels": QUEUE_LABEL}, spec=spec)]
+
+
+@pytest.mark.parametrize(
+    ("objects", "image", "before", "after"),
+    [
+        (small_victims(), "yunikorn:scheduler-", "1.9.0", "1.10.0"),
+        (repelled_reclaimer(), "vc-scheduler:v", "1.15.1", "1.15.2"),
+        ([*hosts("f", "g"), job("a"), job("b")], "kueue:v", "0.17.8", "0.18.0"),
+        (incomplete_slice(), "kueue:v", "0.19.5", "0.19.6"),
+        (ray_cluster_without_room(), "kueue:v", "0.20.11", "0.21.0"),
+    ],
+    ids=["small victims", "repelled reclaimer", "overlapping flavors", "incomplete slice", "ready Ray head"],
+)
+def test_a_change_that_the_model_does_not_follow_is_a_doubt(file, objects, image, before, after):
+    def subjects(release):
+        caveats = gangproof.schedule(file(*objects, running(image + release))).caveats
+        return {caveat.subject for caveat in caveats if caveat.gang} & {"release admits", "release blocks"}
+
+    assert not subjects(before)
+    assert subjects(after)
