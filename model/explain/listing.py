@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import enum
 import re
 import textwrap
@@ -10,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
 from gangproof.runtime.errors import UnknownKeyError
+from model.explain.quoting import body_lines, is_quoted, quoted_helpers
 from model.language import Machine, VariableBase
 from model.language.data.base import View
 from model.language.data.mappings import MappingTable
@@ -68,9 +70,22 @@ def wrapped(line: str, width: int = 80) -> list[str]:
 def listing(machine: Machine) -> Listing:
     """List ``machine``. The helpers that its actions and properties use are defined at the end."""
     wording = HelperWording(machine, constructs=True)
-    parts = [*declarations(machine), *behaviour(machine, wording)]
+    quoted = {action.name: action.translation for action in machine.actions if is_quoted(action)}
+    listed = copy.copy(machine)
+    listed.actions = [
+        replace(action, choices=(), guards=(), updates=(), later_stages=()) if action.name in quoted else action
+        for action in machine.actions
+    ]
+    parts = [*declarations(machine), *behaviour(listed, wording)]
+    helpers: dict[str, Part] = {}
+    for position, part in enumerate(parts):
+        if part.kind == "action" and (translation := quoted.get(part.name)) is not None:
+            parts[position] = replace(part, lines=body_lines(translation.functions[0]))
+            helpers |= {helper.head: helper for helper in quoted_helpers(translation.functions)}
+    parts += helpers.values()
     for head, body in sorted(wording.definitions.items()):
-        parts.append(Part("helper", head, f"{head} = {body}", doc=doc_summary(wording.docs[head])))
+        if all(not head.startswith(helper.name.partition("(")[0] + "(") for helper in helpers.values()):
+            parts.append(Part("helper", head, f"{head} = {body}", doc=doc_summary(wording.docs[head])))
     return Listing(machine.name, dict(machine.parameters), tuple(parts), machine.warnings)
 
 

@@ -288,6 +288,15 @@ def _lines(write: Write) -> int:
 
 
 def _update(action: Action, variable: str | Place) -> Update:
+    """Return the write that an edit selects."""
+    found = _selected_update(action, variable)
+    if found.origin is not None and found.origin.is_read_later:
+        problem = f"{action.name} reads or writes {found.variable.name} again after line {found.at.line}"
+        raise SpecError(f"{problem}, so that write cannot be changed alone; declare {action.name} anew", where())
+    return found
+
+
+def _selected_update(action: Action, variable: str | Place) -> Update:
     if isinstance(variable, Place):
         return action.updates[variable.index_in(list(map(_fingerprint, action.updates)), action, where())]
     found = [u for u in action.updates if u.variable.name == variable]

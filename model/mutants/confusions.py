@@ -114,7 +114,7 @@ def _results_of_calls(roots: Iterable[Expr]) -> dict[Call, dict[int, Expr]]:
             continue
         calls = outer if expr.origin is None else list(expr.origin.call.stack())
         for call in calls:
-            if call.is_helper and call not in outer and _returns_value(call.code):
+            if call.is_helper and call not in outer and _returns_value(call.code) and call.may_have_returned(expr):
                 results[call][id(expr)] = expr
         if id(expr) not in seen and expr.stands_for is None:
             seen.add(id(expr))

@@ -235,11 +235,15 @@ def _other_operations(expr: Op) -> Iterator[_Slip]:
     text = in_text(expr) if node is None else ast.unparse(node)
     if expr.op in _OTHER_OPERATOR and (isinstance(node, ast.Compare) or is_unknown):
         # Python turns ``3 < x`` into ``x > 3``.
-        written = _OPERATORS.get(type(node.ops[0]), expr.op) if isinstance(node, ast.Compare) else expr.op
+        written = (
+            _OPERATORS.get(type(node.ops[0]), expr.op)
+            if isinstance(node, ast.Compare) and len(node.ops) == 1
+            else expr.op
+        )
         description = f"`{_OTHER_OPERATOR[written]}` for `{written}` in `{text}`"
         yield _Slip((place, "operator"), MutationKind.COMPARISON, description, expr, _with_other_operator)
     elif expr.op == "&" and (_is_conjunction(node) or is_unknown):
-        operands = (node.left, node.right) if isinstance(node, ast.BinOp) else (None, None)
+        operands = [node.left, node.right] if isinstance(node, ast.BinOp) else [_node(arg.origin) for arg in expr.args]
         for side, operand in enumerate(operands):
             if not _is_conjunction(operand):  # whose own operands are dropped one by one
                 dropped = in_text(expr.args[side]) if operand is None else ast.unparse(operand)
@@ -353,7 +357,8 @@ def _node(site: Site | None) -> ast.AST | None:
     node = source.expression(site.call.code, site.offset)
     if node is None:
         return source.statement(site.call.code, site.offset)
-    return source.parents[node] if isinstance(getattr(node, "ctx", None), ast.Store) else node
+    is_only_target = isinstance(getattr(node, "ctx", None), ast.Store) and isinstance(source.parents[node], ast.stmt)
+    return source.parents[node] if is_only_target else node
 
 
 def _source_text(site: Site | None) -> str | None:
@@ -362,7 +367,7 @@ def _source_text(site: Site | None) -> str | None:
 
 
 def _is_conjunction(node: ast.AST | None) -> bool:
-    return isinstance(node, ast.BinOp) and isinstance(node.op, ast.BitAnd)
+    return isinstance(node, ast.BinOp | ast.BoolOp) and isinstance(node.op, ast.BitAnd | ast.And)
 
 
 def _value_text(constant: Const) -> str:

@@ -22,7 +22,7 @@ from model.language.python.origins import reading_in
 from model.language.slips import aliases
 from model.language.terms import partial
 from model.language.terms.amendments import reader
-from model.language.terms.components import Action
+from model.language.terms.components import Action, Translation
 from model.language.terms.expressions import Symbol
 from model.language.terms.per_element import ActionState
 from model.language.terms.properties import Property, PropertyKind, Remarks, premises
@@ -75,6 +75,8 @@ def read_action(
         action = replace(action, updates=partial.with_checks(machine, name, action.updates))
         if recorded.stage is not None:
             action = replace(action, guards=tuple(map(action.placed, guards)))
+    if recorded.is_hard_to_list and not machine._amendments and python_state is not None:
+        action = replace(action, translation=Translation(tuple(recorded.functions), action.guards, action.updates))
     if python_state is not None:
         machine._audit.aliases[name] = list(aliases.findings(recorded))
     return action

@@ -33,7 +33,7 @@ _numbers = itertools.count()
 class Call:
     """One run of a function of the spec, started by the instruction at ``offset`` of ``caller``."""
 
-    __slots__ = ("arguments", "caller", "code", "first_use", "globals", "offset", "rest")
+    __slots__ = ("arguments", "caller", "code", "first_use", "globals", "offset", "rest", "results")
 
     def __init__(self, frame: FrameType, caller: Call | None, offset: int) -> None:
         self.code = code = frame.f_code
@@ -47,6 +47,12 @@ class Call:
         rest = values.get(code.co_varnames[len(names)]) if code.co_flags & inspect.CO_VARARGS else ()
         self.rest: tuple[object, ...] = rest if isinstance(rest, tuple) else ()
         """The arguments for a parameter such as ``*statuses``."""
+        self.results: list[Expr] | None = None
+        """What it has returned, if it is translated. Its other expressions then reach its callers too, as conditions."""
+
+    def may_have_returned(self, expr: Expr) -> bool:
+        """Whether ``expr``, which was built during this call, may be its result or a copy of that."""
+        return self.results is None or any(_shape(result) == _shape(expr) for result in self.results)
 
     @property
     def is_helper(self) -> bool:
@@ -67,12 +73,16 @@ class Call:
             call = call.caller
 
 
+def _shape(expr: Expr) -> tuple[object, ...]:
+    return expr.origin, type(expr), getattr(expr, "op", None), getattr(expr, "kind", None)
+
+
 class Site:
     """One use of the language, such as an operator or a ``require``, by the instruction at ``offset`` of ``call``."""
 
     __slots__ = (
-        "at", "built", "call", "conditions", "has_effect", "is_construct", "loops", "names", "number", "offset",
-        "receiver",
+        "at", "built", "call", "conditions", "has_effect", "is_construct", "is_read_later", "loops", "names", "number",
+        "offset", "receiver",
     )  # fmt: skip
 
     def __init__(self, call: Call, frame: FrameType, entry: FrameType) -> None:
@@ -83,6 +93,8 @@ class Site:
         self.built: list[object] = []
         self.has_effect = False
         """Whether it records a guard, a choice or a write."""
+        self.is_read_later = False
+        """Whether it is a write whose value the translation has copied into later statements."""
         self.loops: tuple[Symbol, ...] = ()
         self.conditions: tuple[Expr, ...] = ()
         """With ``loops``, the ``when`` blocks and ``for`` statements around its effect."""
@@ -113,7 +125,7 @@ class Origins:
     def __init__(self, top: FrameType) -> None:
         self._top: FrameType | None = top
         self._calls: dict[FrameType, Call] = {}
-        self._sites: dict[FrameType, Site] = {}
+        self._sites: dict[object, Site] = {}
 
     @property
     def sites(self) -> list[Site]:
@@ -132,6 +144,11 @@ class Origins:
         if found is None:
             found = self._sites[entry] = Site(self._call(frame), frame, entry)
         return found
+
+    def end_site(self) -> None:
+        """Let what the running instruction builds from now on belong to a site of its own."""
+        ended = self.site()
+        self._sites = {site if site is ended else entry: site for entry, site in self._sites.items()}
 
     def release_frames(self) -> None:
         """End the body. Its frames refer to this object, so they would otherwise wait for the garbage collector."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from types import CodeType
 
 from model.language.python.errors import Location, standing_at
 from model.language.terms.definitions import Definition
@@ -45,6 +46,15 @@ class SortDeclaration:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
+class Translation:
+    """The ``functions`` in plain Python that have given an action these guards and writes, with the body first."""
+
+    functions: tuple[CodeType, ...]
+    guards: tuple[Guard, ...]
+    updates: tuple[Update, ...]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
 class Action:
     """A guarded step. ``parameters`` and ``choices`` range over their domains; each combination is an instance."""
 
@@ -64,6 +74,9 @@ class Action:
     """Records it again; see `rerunning`."""
     charges: tuple[Update, ...] = field(default=(), kw_only=True, repr=False)
     """What it adds to costs. Only the engines that count costs read this; see `model.language.machine.costs`."""
+
+    translation: Translation | None = field(default=None, kw_only=True, repr=False)
+    """Set if listings should quote its source, as long as no variation has edited it."""
 
     @property
     def symbols(self) -> tuple[Symbol, ...]:

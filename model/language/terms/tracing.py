@@ -13,7 +13,7 @@ import sys
 import threading
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
-from types import FrameType
+from types import CodeType, FrameType
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from model.language.python.bytecode import line_at
@@ -190,6 +190,10 @@ class Recording:
     """The variables of the loops that have ended."""
     is_translated: bool = field(default=False, kw_only=True)
     """Whether the body is read as plain Python; see `model.language.translation`."""
+    is_hard_to_list: bool = field(default=False, kw_only=True)
+    """Whether its translation is so unlike its source that listings quote the source."""
+    functions: list[CodeType] = field(default_factory=list, kw_only=True)
+    """If it is translated: the body and the helpers that have run."""
     _names: set[str] = field(default_factory=set)
     _labels: set[str] = field(default_factory=set, kw_only=True)
     _first_update: int = 0

@@ -41,6 +41,7 @@ def record_translated(recorder: Recorder, error: SpecError, *, was_core: bool) -
 def _fuse(recording: Recording) -> None:
     if recording.kind is Kind.ACTION:
         fuse_stages(recording, has_sequence=current().has_sequence)
+        recording.is_hard_to_list = current().has_sequence or current().has_names or len(recording.stages) > 1
         if recording.machine is None and len(recording.stages) > 1:
             raise SpecError(
                 f"an extension cannot have a sequence; declare {recording.name} anew", recording.stages[1].at

@@ -111,6 +111,7 @@ def _bare(function: Function) -> Function:
             parameter.annotation = None
     if isinstance(bare, ast.FunctionDef):
         bare.name = "<function>"  # its own name must still mean what it means outside
+        bare.lineno = min(part.lineno for part in (bare, *bare.decorator_list))  # the first line of its code
         bare.decorator_list, bare.returns, bare.type_params = [], None, []
     return bare
 

@@ -24,7 +24,10 @@ def negation(condition: Condition) -> Condition:
     if isinstance(condition, bool):
         return not condition
     if type(condition) is Op and condition.op == "~":
-        return condition.args[0]
+        (operand,) = condition.args
+        # Listings show what a site has built by that site's source, which would then have the opposite meaning.
+        if operand.origin is not condition.origin or condition.origin is current_site():
+            return operand
     return ~condition
 
 
@@ -82,6 +85,7 @@ def named(name: str, expr: Any) -> Any:
     """Return ``expr`` or, if it is large, a ``let`` of it. Any other value is returned as it is."""
     if not isinstance(expr, Expr) or not _is_large(expr) or mentions(expr, current().placeholders):
         return expr
+    current().has_names = True
     definition = define(current().recording.unique(name), expr, is_encoding=False)
     return replace(definition, origin=current_site())()
 

@@ -73,7 +73,7 @@ class Container(Compound):
         self._is_read_only = False
 
     def __repr__(self) -> str:
-        return f"a {self.kind.__name__}"
+        return self._name or f"a {self.kind.__name__}"
 
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("_") or not hasattr(self.kind, name):

@@ -220,6 +220,8 @@ def begin_function(shared: tuple[str, ...], nonlocals: Sequence[str]) -> None:
             refuse(f"a comprehension or a key must not change {name}; use a for statement")
         reading.effects += 1
     reading.skip_effects()
+    if all(code is not caller().f_code for code in reading.recording.functions):
+        reading.recording.functions.append(caller().f_code)
     reading.functions.append(Function(caller(), shared, tuple(reading.recording.conditions), len(reading.scopes)))
 
 
@@ -242,7 +244,10 @@ def end_function() -> Any:
     if state is None:  # it always raises, which has been recorded
         state = State(function.path, {}, reading.disturbed)
     restore(State(function.path, state.values, state.disturbed))
-    return defined_if(both(*function.demands), state.result)
+    result = defined_if(both(*function.demands), state.result)
+    if (site := current_site()) is not None:
+        site.call.results = [result] if isinstance(result, Expr) else []
+    return result
 
 
 # ---- errors of the user's code

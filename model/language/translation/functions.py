@@ -29,7 +29,17 @@ from model.language.translation.iteration import Generated, assume, each_item, i
 from model.language.translation.operators import binary, check_is_certain, unpacked
 from model.language.translation.operators import item as item_of
 from model.language.translation.reading import refuse
-from model.language.translation.values import UNSET, Either, choice, defined_if, definite, is_none, sort_of, type_of
+from model.language.translation.values import (
+    UNSET,
+    Either,
+    choice,
+    defined_if,
+    definite,
+    is_none,
+    note_encoding,
+    sort_of,
+    type_of,
+)
 
 
 def _needs_translation(value: Any) -> bool:
@@ -271,6 +281,7 @@ def _if_needed(original: Callable[..., Any], replacement: Callable[..., Any]) ->
 
     def call(*arguments: Any, **keywords: Any) -> Any:
         is_needed = "key" in keywords or any(map(_needs_translation, (*arguments, *keywords.values())))
+        note_encoding(*arguments)
         return (replacement if is_needed else original)(*arguments, **keywords)
 
     return call

@@ -114,6 +114,7 @@ class _Flattener:
             value = expr
             for _, update in (write for write in self._writes if write[0] < number):
                 if update.variable is expr.variable:
+                    _mark(update)
                     value = named(expr.variable.name, _after(update, expr.indices, value))
             return value
         if isinstance(expr, Let):
@@ -146,6 +147,7 @@ class _Flattener:
                 originals = self._recording.updates[first], self._recording.updates[second]
                 if numbers[first] == numbers[second] or not _may_clash(*originals):
                     continue
+                _mark(earlier, later)
                 with standing_at(later.at):
                     if later.adds:
                         updates[first] = replace(earlier, value=_after(later, earlier.indices, earlier.value))
@@ -153,6 +155,13 @@ class _Flattener:
                     else:
                         updates[first] = _unless(earlier, later)
         return [update for update in updates if not (isinstance(update.condition, Const) and not update.condition.raw)]
+
+
+def _mark(*updates: Update) -> None:
+    """A variation cannot edit these writes alone."""
+    for update in updates:
+        if update.origin is not None:
+            update.origin.is_read_later = True
 
 
 def _unless(update: Update, other: Update) -> Update:

@@ -26,7 +26,16 @@ from model.language.translation.containers import Container, Dict, List, Set, ad
 from model.language.translation.flow import demand
 from model.language.translation.iteration import Generated, items_of
 from model.language.translation.reading import current, refuse
-from model.language.translation.values import UNSET, Either, Unknown, defined_if, definite, is_tuple, sort_of
+from model.language.translation.values import (
+    UNSET,
+    Either,
+    Unknown,
+    defined_if,
+    definite,
+    is_tuple,
+    note_encoding,
+    sort_of,
+)
 
 _ARITHMETIC: Final = ("add", "sub", "mul", "floordiv", "mod")
 _OF_SETS: Final = {"or": "union", "and": "intersection", "sub": "difference"}
@@ -99,6 +108,7 @@ def variable_of(held: Any) -> Any:
 
 def compare(left: Any, sign: str, right: Any) -> Any:
     """Return ``left SIGN right``."""
+    note_encoding(left, right)
     match sign:
         case "==":
             return equal(left, right)
@@ -211,6 +221,7 @@ def item(owner: Any, index: Any) -> Any:
         return owner.apply(lambda one: item(one, index))
     owner = definite(owner)
     if isinstance(owner, Container):
+        note_encoding(owner)
         return owner.get_item(index)
     if isinstance(owner, ElementQueue):
         return List(items_of(owner)).get_item(index)

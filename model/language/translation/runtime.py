@@ -39,7 +39,7 @@ from model.language.translation.operators import (
     variable_of,
 )
 from model.language.translation.reading import current, refuse
-from model.language.translation.values import Element, is_tuple, with_name
+from model.language.translation.values import Compound, Element, is_tuple, note_encoding, with_name
 from model.language.translation.words import condition_of
 
 __all__ = [
@@ -71,6 +71,7 @@ __all__ = [
     "is_certain",
     "is_false",
     "is_sequence",
+    "is_true",
     "item",
     "join",
     "keywords",
@@ -103,6 +104,12 @@ def effects() -> int:
     return current().effects
 
 
+def is_true(operand: Any) -> Condition:
+    """Return ``bool(operand)``."""
+    note_encoding(operand)
+    return truth(operand)
+
+
 def is_false(operand: Any) -> Condition:
     """Return ``not operand``."""
     return negation(truth(operand))
@@ -117,7 +124,7 @@ def is_sequence(subject: Any, length: int) -> bool:
 
 def assigned(name: str, new: Any) -> Any:
     """Return what ``name = new`` stores."""
-    if isinstance(new, Element) and new.turn is None:
+    if isinstance(new, Compound) or (isinstance(new, Element) and new.turn is None):
         new._name = name
     return with_name(name, new)
 

@@ -14,7 +14,7 @@ from typing import Any
 from model.language.data.base import fresh, write
 from model.language.machine.stages import MAX_PASSES, pick_in_turn
 from model.language.python.errors import where
-from model.language.python.origins import current_site
+from model.language.python.origins import ORIGINS, current_site
 from model.language.terms.expressions import Expr, Read, Symbol, lift
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import Stage
@@ -151,6 +151,9 @@ def _begin_passes(loop: Loop, scope: Scope, outer: Stage) -> Item:
     def is_taken(element: Symbol) -> Any:
         return renamed(item.is_present, {symbol.uid: element})
 
+    origins = ORIGINS.get()
+    assert origins is not None
+    origins.end_site()  # explanations take all that the site of the pick builds for the order of the loop
     pick = pick_in_turn(
         reading.recording,
         type(symbol),
@@ -159,6 +162,7 @@ def _begin_passes(loop: Loop, scope: Scope, outer: Stage) -> Item:
         None if item.is_present is True else is_taken,
         is_reversed=is_reversed,
     )
+    origins.end_site()
     reading.begin_stage(Stage((*outer.symbols, pick.turn), where(), (*outer.picks, pick)))
     picked: Item = replace(item, is_present=True).renamed({symbol.uid: pick.element})
     return picked

@@ -135,6 +135,13 @@ def _nonlocal_names(nodes: Iterable[ast.AST]) -> set[str]:
     return {name for node in nodes if isinstance(node, ast.Nonlocal) for name in node.names}
 
 
+def _start_of(node: Any) -> ast.AST:
+    """Return an empty position, which listings cannot take for that of one of the user's expressions."""
+    return ast.Pass(
+        lineno=node.lineno, end_lineno=node.lineno, col_offset=node.col_offset, end_col_offset=node.col_offset
+    )
+
+
 def _place(node: ast.AST, model: ast.AST) -> None:
     """Give ``node``, and the new nodes inside it, the position of ``model``."""
     if not hasattr(node, "lineno"):
@@ -158,7 +165,7 @@ class _Rewriter(ast.NodeTransformer):
         result = [_do("refuse", _REFUSED[type(node)])] if type(node) in _REFUSED else super().visit(node)
         if hasattr(node, "lineno"):
             for new in result if isinstance(result, list) else [result]:
-                _place(new, node)
+                _place(new, node if isinstance(node, ast.expr) else _start_of(node))
         return result
 
     def _temporary(self) -> str:
@@ -171,7 +178,7 @@ class _Rewriter(ast.NodeTransformer):
         self._defaults(node.args)
         if _has(node.body, ast.Yield, ast.YieldFrom):
             node.body = [_do("refuse", _YIELD)]
-            _place(node.body[0], node)
+            _place(node.body[0], _start_of(node))
             return node
         outer = self._variables, self._leaked
         inside = list(ast.walk(node))
@@ -187,8 +194,8 @@ class _Rewriter(ast.NodeTransformer):
             _do("begin_function", tuple(sorted(shared)), tuple(sorted(nonlocals))),
             ast.Return(_call("end_function")),
         )
-        _place(begin, declarations[0] if declarations else node.body[0])
-        _place(end, node.body[-1])
+        _place(begin, _start_of((declarations or node.body)[0]))
+        _place(end, _start_of(node.body[-1]))
         node.body = [*docstring, *declarations, begin, *self._block(node.body[len(docstring) :]), end]
         self._variables, self._leaked = outer
         return node
@@ -217,7 +224,7 @@ class _Rewriter(ast.NodeTransformer):
             new = new if isinstance(new, list) else [new]
             if may_have_left:
                 new = [ast.If(_call("is_alive"), new)]
-                _place(new[0], statement)
+                _place(new[0], _start_of(statement))
             block += new
             may_have_left |= may_leave
         return block
@@ -303,7 +310,7 @@ class _Rewriter(ast.NodeTransformer):
             tests = [self._pattern(case.pattern, ast.Name(subject)), *([self._test(case.guard)] if case.guard else [])]
             statements = _branches(_conjunction(tests), self._block(case.body), statements)
             for statement in statements:
-                _place(statement, case.pattern)
+                _place(statement, _start_of(case.pattern))
         return [ast.Assign([ast.Name(subject, ast.Store())], self.visit(node.subject)), *statements]
 
     def _pattern(self, pattern: ast.pattern, subject: ast.expr) -> ast.expr:
@@ -333,7 +340,7 @@ class _Rewriter(ast.NodeTransformer):
 
     def _test(self, node: ast.expr) -> ast.expr:
         """Rewrite an expression of which only the truth matters."""
-        test = self._logic(node, self._test) if isinstance(node, ast.BoolOp) else _call("truth", self.visit(node))
+        test = self._logic(node, self._test) if isinstance(node, ast.BoolOp) else _call("is_true", self.visit(node))
         _place(test, node)
         return test
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Hashable, Iterator, Mapping
 from typing import Any, Final, NoReturn
 
 from model.language.python.errors import SpecError, where
+from model.language.python.origins import current_site
 from model.language.terms.expressions import Const, Expr, Quantified, Symbol, ite, lift
 from model.language.terms.indexing import ComputedElement, bound_symbol
 from model.language.terms.open_values import Open
@@ -69,6 +70,8 @@ class Either(NoPythonValue):
 class Compound(NoPythonValue):
     """A list, set or dictionary; see `containers`."""
 
+    _name = ""
+
     def parts(self) -> Iterator[Any]:
         """Yield the values and conditions that it is made of."""
         raise NotImplementedError
@@ -95,6 +98,13 @@ class Unknown:
 
 UNSET: Final = object()
 """The value of a name that has not been assigned."""
+
+
+def note_encoding(*operands: Any) -> None:
+    """If what is built from ``operands`` would tell a reader nothing, let listings show the running source instead."""
+    if any(isinstance(operand, Element | Either | Compound) for operand in operands):
+        if (site := current_site()) is not None and not site.is_construct:
+            site.mark_as_construct()
 
 
 def type_of(value: object) -> Type | None:

@@ -204,6 +204,15 @@ def _conjuncts(guard: Guard) -> list[Guard]:
             for side, part in enumerate(condition.args)
         )
         return [each for part in parts for each in _conjuncts(part)]
+    if (
+        isinstance(node, ast.BoolOp)
+        and isinstance(node.op, ast.And)
+        and isinstance(condition, Op)
+        and condition.op == "&"
+    ):
+        # Python has decided the operands that do not depend on the state, so each part must say where it was built.
+        parts = (replace(guard, condition=part, name="", node=_built_at(part, guard.origin)) for part in condition.args)
+        return [each for part in parts for each in (_conjuncts(part) if part.node is not None else [part])]
     return [guard]
 
 
@@ -220,7 +229,12 @@ def _node(guard: Guard) -> ast.expr | None:
             if not any(isinstance(each, ast.Starred) for each in given) and guard.position < len(given):
                 return given[guard.position]
     # The condition came from a list or a lambda, so take the place that built it.
-    if (built := guard.condition.origin) is None:
+    return _built_at(guard.condition, site)
+
+
+def _built_at(condition: Expr, site: Site | None) -> ast.expr | None:
+    """Return the source that has built ``condition``, in the function of ``site`` if it has run there."""
+    if (built := condition.origin) is None:
         return None
     running = list(built.stack())
     code, offset = next((each for each in running if site is not None and each[0] is site.call.code), running[-1])
