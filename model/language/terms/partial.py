@@ -67,7 +67,8 @@ def _flag(machine: Machine, action: str) -> VariableBase | None:
 
 def _are_defined(updates: Iterable[Update]) -> Expr | None:
     of = _Definedness().of
-    return _all(*(_for_all(u.binders, _all(of(u.condition), _if(u.condition, of(u.value)))) for u in updates))
+    checked = (update for update in updates if not update.variable.may_be_undefined)
+    return _all(*(_for_all(u.binders, _all(of(u.condition), _if(u.condition, of(u.value)))) for u in checked))
 
 
 def check_action(machine: Machine, action: Action) -> None:

@@ -165,6 +165,8 @@ class VariableBase(Symbolic):
     ``label`` is its display name, such as ``pod.phase`` for a field of a record.
     """
 
+    may_be_undefined = False
+    """Whether it is a local variable that may be given an undefined value, because its readers check that."""
     _sized_range: Opaque | None = None
     ends: tuple[Any, Any] = (None, None)
     """The first and the last value of an open range, as far as they are known."""
@@ -304,13 +306,16 @@ class Scalar(VariableBase, Expr):
         self._write((), value)
 
 
-def local_variable(name: str, sorts: tuple[type[Sort], ...], kind: Type, label: str = "") -> VariableBase:
+def local_variable(
+    name: str, sorts: tuple[type[Sort], ...], kind: Type, label: str = "", *, may_be_undefined: bool = False
+) -> VariableBase:
     """Return a variable that is not part of the state. Its cells start each step with the raw value 0."""
     domain: Domain = kind.cls if isinstance(kind, EnumType) else bool if kind == BOOL else range(-LARGEST, LARGEST)
     body, OPEN.recording = OPEN.recording, None  # which may not set attributes
     try:
         variable = Variable[Any](name, sorts, domain, 0) if sorts else Scalar(name, domain, 0)
         variable.is_local = True
+        variable.may_be_undefined = may_be_undefined
         variable.label = label or name
     finally:
         OPEN.recording = body

@@ -39,6 +39,7 @@ def record_translated(recorder: Recorder, error: SpecError, *, was_core: bool) -
 
 
 def _fuse(recording: Recording) -> None:
+    current().is_finished = True
     if recording.kind is Kind.ACTION:
         fuse_stages(recording, has_sequence=current().has_sequence)
         recording.is_hard_to_list = current().has_sequence or current().has_names or len(recording.stages) > 1

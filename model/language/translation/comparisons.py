@@ -20,6 +20,7 @@ from model.language.translation.values import (
     Either,
     definite,
     holds,
+    is_infinite,
     is_none,
     is_tuple,
     number,
@@ -78,7 +79,7 @@ def equal(left: Any, right: Any) -> Any:
         return len(left) == len(right) and both(*map(equal, left, right, strict=True))
     if sort_of(left) is not None and sort_of(left) is sort_of(right):
         return _are_one_element(left, right)
-    left, right = _comparable(left, right)
+    left, right = _comparable(*_beside_infinity(left, right))
     return left == right
 
 
@@ -90,6 +91,13 @@ def _are_one_element(left: Any, right: Any) -> Condition:
         return bool(turns[0][1] == turns[1][1])
     is_same: Expr = left == right
     return is_same
+
+
+def _beside_infinity(left: Any, right: Any) -> tuple[Any, Any]:
+    """Every number compares with infinity as 0 does."""
+    if is_infinite(left) or is_infinite(right):
+        left, right = (0 if type_of(value) == INT or isinstance(value, Share) else value for value in (left, right))
+    return left, right
 
 
 def _comparable(left: Any, right: Any) -> tuple[Any, Any]:
@@ -136,7 +144,11 @@ def _is_same_value(left: Any, right: Any) -> Any:
 
 def ordered(sign: str, left: Any, right: Any) -> Any:
     """Return ``left < right``, or the like for another ``sign``."""
-    left, right = definite(left), definite(right)
+    if isinstance(left, Either) and left.second is not None:
+        return left.apply(lambda value: ordered(sign, value, right))
+    if isinstance(right, Either) and right.second is not None:
+        return right.apply(lambda value: ordered(sign, left, value))
+    left, right = _beside_infinity(definite(left), definite(right))
     if not is_symbolic((left, right)):
         return ORDERINGS[sign](left, right)
     if sign in (">", ">=") and not (type_of(left) or type_of(right)):

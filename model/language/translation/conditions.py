@@ -2,21 +2,30 @@
 
 import functools
 import operator
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from model.language.python.origins import current_site
+from model.language.data.base import write
+from model.language.python.origins import STAGE, current_site
 from model.language.terms.definitions import define
 from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
+from model.language.terms.partial import Partial, definedness
+from model.language.terms.sorts import Sort
+from model.language.terms.tracing import Kind
+from model.language.terms.types import SortType
+from model.language.terms.variables import local_variable
 from model.language.terms.walking import children, free_symbols, in_scope
-from model.language.translation.reading import current
+from model.language.translation.reading import Form, current
 
 type Condition = bool | Expr
 type Symbols = tuple[Symbol, ...]
 
 _MAX_NODES = 40
 """A larger expression gets a name. Without names, the text of an unrolled loop would double with each pass."""
+_MAX_DEPTH = 40
+"""A deeper one is kept in a local variable. Engines walk expressions by recursion, and so limit their depth."""
+_MAX_INDICES = 3
 
 
 def negation(condition: Condition) -> Condition:
@@ -86,8 +95,48 @@ def named(name: str, expr: Any) -> Any:
     if not isinstance(expr, Expr) or not _is_large(expr) or mentions(expr, current().placeholders):
         return expr
     current().has_names = True
+    if _depth(expr) > _MAX_DEPTH and (kept := _kept(name, expr)) is not None:
+        return kept
     definition = define(current().recording.unique(name), expr, is_encoding=False)
     return replace(definition, origin=current_site())()
+
+
+def _depth(expr: Expr) -> int:
+    depths = current().depths
+    if id(expr) not in depths:
+        depths[id(expr)] = expr, 1 + max(map(_depth, children(expr)), default=0)
+    return depths[id(expr)][1]
+
+
+def _kept(name: str, expr: Expr) -> Expr | None:
+    """Write ``expr`` to a local variable, and return its cell. None means that no write can stand here."""
+    reading = current()
+    recording = reading.recording
+    if recording.kind is not Kind.ACTION or recording.machine is None or reading.is_finished:
+        return None
+    if recording.loops or recording.has_open_writes or STAGE.get() is not recording.stages[-1]:
+        return None
+    if any(scope.form is Form.AT_ONCE for scope in reading.scopes):
+        return None
+    bound = (*recording.arguments, *recording.choices, *recording.stages[-1].bound)
+    symbols = tuple(free_symbols(expr, frozenset(symbol.uid for symbol in bound)))
+    sorts = tuple(type(symbol) for symbol in symbols if isinstance(symbol, Sort))
+    if len(sorts) < len(symbols) or len(sorts) > _MAX_INDICES or isinstance(expr.type, SortType):
+        return None
+
+    def cell_for(value: Expr, label: str) -> Callable[[], Expr]:
+        variable = local_variable(recording.unique(label), sorts, value.type, may_be_undefined=True)
+        write(recording, variable, symbols, value, binders=symbols, origin=current_site())
+        return lambda: Read(variable, symbols)
+
+    # It is computed in every step, but has to be defined only where it is used.
+    is_defined = definedness(expr)
+    read_value, read_is_defined = (
+        cell_for(expr, name),
+        None if is_defined is None else cell_for(is_defined, "is_defined"),
+    )
+    reading.begin_stage(recording.stage)
+    return read_value() if read_is_defined is None else Partial(read_is_defined(), read_value(), read_value())
 
 
 def _is_large(expr: Expr) -> bool:

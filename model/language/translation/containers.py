@@ -18,7 +18,7 @@ from model.language.translation.conditions import Condition, Symbols, both, eith
 from model.language.translation.flow import demand
 from model.language.translation.items import ARBITRARY, Item, Rank
 from model.language.translation.iteration import for_item, items_of
-from model.language.translation.reading import Form, Scope, current, refuse
+from model.language.translation.reading import Form, Replan, Scope, current, refuse
 from model.language.translation.values import (
     UNSET,
     Compound,
@@ -156,7 +156,7 @@ class Container(Compound):
 
     def _view(self, items: Iterable[Item]) -> Self:
         view = self._new(items)
-        view._is_read_only = True
+        view._is_read_only, view._scopes = True, self._scopes
         for container in [option for _, option in self.options] or [self]:
             container._views.append(view)
         return view
@@ -181,6 +181,13 @@ class Container(Compound):
 
     def _begin_change(self, *, only_adds: bool = False, keeps_keys: bool = False) -> Condition:
         """Return the condition under which the running statement changes it."""
+        for scope in self._scopes:
+            if scope not in current().scopes:  # so this one container stands for those of all elements
+                if scope.of_generator is not None:
+                    scope.of_generator.form = Form.UNROLLED
+                    raise Replan
+                if scope.plan is not None:
+                    scope.give_up(Form.UNROLLED)
         if self._is_read_only:
             refuse("a container that is kept for each element cannot be changed; use one dictionary with pairs as keys")
         if self._is_stale:

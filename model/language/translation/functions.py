@@ -28,6 +28,7 @@ from model.language.translation.items import Item
 from model.language.translation.iteration import Generated, assume, each_item, items_of, unchanged
 from model.language.translation.operators import binary, check_is_certain, unpacked
 from model.language.translation.operators import item as item_of
+from model.language.translation.ranges import range_of
 from model.language.translation.reading import refuse
 from model.language.translation.values import (
     UNSET,
@@ -39,6 +40,7 @@ from model.language.translation.values import (
     note_encoding,
     sort_of,
     type_of,
+    with_name,
 )
 
 
@@ -105,7 +107,8 @@ def extreme(*arguments: Any, is_greatest: bool, key: Any = None, default: Any = 
         raise ValueError(f"{'max' if is_greatest else 'min'}() of nothing needs a default")
     if is_empty is True:
         return default
-    if key is None and all(type_of(item.value) == INT for item in items):
+    is_fixed = len(arguments) > 1  # so its values may be of any kind that has an order, such as infinity
+    if key is None and (is_fixed or all(type_of(item.value) == INT for item in items)):
         best = _extreme_number(items, is_greatest=is_greatest)
     else:
         best = contents.first_value(sorted_items(items, _key(key), is_descending=is_greatest))
@@ -125,10 +128,10 @@ def _extreme_number(items: list[Item], *, is_greatest: bool) -> Any:
                 worst = Quantified(opposite, other.symbols, choice(other.is_present, other.value, 0))
                 value = choice(item.is_present, value, named("bound", worst))
             value = Quantified(kind, item.symbols, value)
-        value, is_present = named(kind, value), exists(item.symbols, item.is_present)
+        value, is_present = with_name(kind, value), exists(item.symbols, item.is_present)
         if has_best is not False:
             is_better = either(negation(has_best), ordered(">" if is_greatest else "<", value, best))
-            value = named(kind, choice(both(is_present, is_better), value, best))
+            value = with_name(kind, choice(both(is_present, is_better), value, best))
         best, has_best = value, either(has_best, is_present)
     return best
 
@@ -269,13 +272,6 @@ def _is_instance(value: Any, classes: Any, /) -> Any:
     return isinstance(value, classes)
 
 
-def _range(*bounds: Any) -> Any:
-    refuse(
-        "the ends of a range must not depend on the state; loop up to the greatest possible value, "
-        "and leave early, as in 'for i in range(MOST): if i >= count: break'"
-    )
-
-
 def _if_needed(original: Callable[..., Any], replacement: Callable[..., Any]) -> Callable[..., Any]:
     """Leave a call on Python's own values to ``original``, which a proof can follow for a parameter without a value."""
 
@@ -298,7 +294,7 @@ _ON_THE_STATE: Final[dict[str, Callable[..., Any]]] = {
     "int": _integer,
     "bool": truth,
     "isinstance": _is_instance,
-    "range": _range,
+    "range": range_of,
 }
 _ALWAYS: Final[dict[str, Callable[..., Any]]] = {
     "dict": dictionary,

@@ -41,6 +41,7 @@ from model.language.translation.values import (
     choice,
     definite,
     expressions_in,
+    is_infinite,
     is_tuple,
     renamed,
     selected,
@@ -133,7 +134,7 @@ def reversed_items(items: Sequence[Item]) -> list[Item]:
 
 def ranks_of(key: Any, *, is_descending: bool) -> tuple[Rank, ...]:
     """Return the ranks by which ``key`` sorts."""
-    key = definite(key)
+    key = key if is_infinite(key) else definite(key)
     if is_tuple(key):
         return tuple(rank for part in key for rank in ranks_of(part, is_descending=is_descending))
     return (Rank(with_name("key", as_number(key)), is_descending),)

@@ -12,8 +12,8 @@ from model.language.terms.indexing import bound_symbol
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
 from model.language.translation.conditions import Condition, both, named
-from model.language.translation.items import Item, Rank, numbered
-from model.language.translation.reading import Scope, current, refuse
+from model.language.translation.items import Item, Rank, numbered, one_by_one
+from model.language.translation.reading import Form, Plan, Scope, current, refuse
 from model.language.translation.values import Compound, Either, definite
 
 MAX_VALUES = 1_000
@@ -60,8 +60,10 @@ class Generated(NoPythonValue):
 
     def items(self, *, may_write: bool = False) -> Iterator[Item]:
         """Yield its values. If it ``may_write``, each of Python's own values runs its code like a pass of a loop."""
-        for item in self.begin():
-            with for_item(item, may_write=may_write and not item.symbols):
+        plan = current().plan_for(getattr(self.step, "__code__", None))
+        source = self.begin()
+        for item in one_by_one(list(source)) if plan.form is Form.UNROLLED else source:
+            with for_item(item, may_write=may_write and not item.symbols, plan=plan if item.symbols else None):
                 passes_filters, result = self.apply(item)
             if result is False:
                 continue
@@ -80,13 +82,13 @@ def unchanged(value: Any) -> tuple[Any]:
 
 
 @contextlib.contextmanager
-def for_item(item: Item, *, may_write: bool = False) -> Iterator[None]:
+def for_item(item: Item, *, may_write: bool = False, plan: Plan | None = None) -> Iterator[None]:
     """Run the code inside the block for the values of ``item``."""
     reading = current()
     path, scopes = len(reading.recording.conditions), len(reading.scopes)
     assume(item.is_present)
     if not may_write:
-        reading.scopes.append(Scope())
+        reading.scopes.append(Scope(of_generator=plan))
     yield
     del reading.recording.conditions[path:], reading.scopes[scopes:]
 

@@ -8,7 +8,7 @@
 A loop over Python's own values, such as a range, is always unrolled.
 """
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -35,7 +35,7 @@ def passes(source: Any, name: str, assigned: tuple[str, ...], may_break: bool) -
     if len(items) != 1 or not items[0].symbols:
         yield from _unrolled(loop, items)
         return
-    plan = reading.plans.setdefault(_identity(), Plan())
+    plan = reading.plan_for("for")
     scope = Scope(plan, _form(plan, items[0]), items[0])
     if scope.form is Form.UNROLLED:
         yield from _unrolled(loop, items, plan)
@@ -58,11 +58,6 @@ def _note_source(loop: Loop, source: Any) -> None:
         elif isinstance(part, Container):
             loop.containers += [option for _, option in part.options] or [part]
     loop.gets_only_keys = isinstance(source, Dict) or (isinstance(source, View) and source.part is KEY)
-
-
-def _identity() -> Hashable:
-    """Return what tells this loop from others, and from the same loop in another call of its function."""
-    return tuple((id(function.frame.f_code), function.frame.f_lasti) for function in current().functions)
 
 
 def _form(plan: Plan, item: Item) -> Form:

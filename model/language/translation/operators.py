@@ -17,7 +17,7 @@ from model.language.python.origins import STAGE, reading_in
 from model.language.terms.expressions import Expr, Op, lift, read_here
 from model.language.terms.sorts import is_sort
 from model.language.terms.types import EnumType
-from model.language.terms.variables import Scalar, VariableBase
+from model.language.terms.variables import Scalar, Table, VariableBase
 from model.language.translation import items
 from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
 from model.language.translation.compiling import translated
@@ -35,7 +35,9 @@ from model.language.translation.values import (
     is_tuple,
     note_encoding,
     sort_of,
+    type_of,
 )
+from model.language.vocabulary.shares import share
 
 _ARITHMETIC: Final = ("add", "sub", "mul", "floordiv", "mod")
 _OF_SETS: Final = {"or": "union", "and": "intersection", "sub": "difference"}
@@ -160,6 +162,9 @@ def binary(left: Any, name: str, right: Any) -> Any:
         return _of_containers(left, name, right)
     if isinstance(left, str) and is_symbolic(right):
         refuse("a value of the state has no text while the spec is read; for a value per element, use m.constant")
+    if name == "truediv" and is_symbolic((left, right)) and type_of(left) and type_of(right):
+        total = as_number(right)
+        return share(as_number(left), defined_if(_unequal(equal(total, 0)), total))
     if name in _ARITHMETIC and (isinstance(left, Expr) or isinstance(right, Expr)):
         left, right = as_number(left), as_number(right)
     return getattr(operator, f"__{name}__")(left, right)
@@ -232,7 +237,10 @@ def item(owner: Any, index: Any) -> Any:
         return value(translated(type(owner).__getitem__)(owner, index))
     if isinstance(owner, collections.defaultdict) and index not in owner:
         check_is_certain()
-    return value(owner[index])
+    found = value(owner[index])
+    if isinstance(owner, VariableBase | Table):
+        current().cells[id(found)] = found, owner
+    return found
 
 
 def _is_pythons_container(owner: object) -> bool:

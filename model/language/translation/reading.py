@@ -51,6 +51,8 @@ class Scope:
     form: Form | None = None
     item: Any = None
     """The `Item` of a loop's one pass."""
+    of_generator: Plan | None = None
+    """The plan of a comprehension over a sort. It is unrolled if each element needs a container of its own."""
     filled: list[Any] = field(default_factory=list)
     """The containers from outside the loop to which its pass has added."""
     read: list[Any] = field(default_factory=list)
@@ -90,6 +92,11 @@ class Reading:
     """These four have what has begun and not yet ended, innermost last."""
     variables: dict[int, tuple[object, Any]] = field(default_factory=dict)
     """By identity, each value that was read from a variable of one cell, with that variable."""
+    cells: dict[int, tuple[object, Any]] = field(default_factory=dict)
+    """By identity, each value that was read by an index, with its variable or constant."""
+    depths: dict[int, tuple[object, int]] = field(default_factory=dict)
+    """By identity, the expressions whose depth is known."""
+    is_finished: bool = False
     placeholders: set[int] = field(default_factory=set)
     """The uids of the symbols that stand for a name's value at the start of a pass; see `at_once`."""
     effects: int = 0
@@ -134,6 +141,11 @@ class Reading:
     def _counts(self) -> tuple[int, ...]:
         body = self.recording
         return len(body.updates), len(body.guards), len(body.choices), len(body.pending)
+
+    def plan_for(self, construct: Hashable) -> Plan:
+        """Return the plan of the running loop or comprehension. Each call of its function has another."""
+        callers = tuple((id(function.frame.f_code), function.frame.f_lasti) for function in self.functions)
+        return self.plans.setdefault((callers, construct), Plan())
 
     def unroll_loops(self, *forms: Form) -> None:
         """Give up the innermost loop that has one of ``forms``, if there is any."""

@@ -5,6 +5,7 @@ item by item. Any other pair is kept as an `Either`, which can be tested and com
 """
 
 import enum
+import math
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from typing import Any, Final, NoReturn
 
@@ -98,6 +99,16 @@ class Unknown:
 
 UNSET: Final = object()
 """The value of a name that has not been assigned."""
+
+
+_INFINITIES: Final = {math.inf: math.inf, -math.inf: -math.inf}
+"""One object for each. A search for the least cost often starts with one of them."""
+
+
+def is_infinite(value: object) -> bool:
+    """Return whether ``value`` is infinite in some state."""
+    last = value.second if isinstance(value, Either) else value
+    return type(last) is float and math.isinf(last)
 
 
 def note_encoding(*operands: Any) -> None:
@@ -208,10 +219,13 @@ def _choice_of_conditions(condition: Expr, first: Condition, second: Condition) 
 
 def _either(condition: Expr, first: Any, second: Any) -> Any:
     """A value that may be missing has one form: it is the ``first`` of an `Either`, whose ``second`` is the gap."""
-    for gap in (UNSET, None):
+    first, second = (_INFINITIES.get(value, value) if type(value) is float else value for value in (first, second))
+    for gap in (UNSET, None, *_INFINITIES.values()):
         (has_first, one), (has_second, other) = _without(gap, first), _without(gap, second)
         if has_first is not True or has_second is not True:
             value = other if has_first is False else one if has_second is False else choice(condition, one, other)
+            if has_first is False and has_second is False:
+                return gap
             has_value = named("has_value", choice(condition, has_first, has_second))
             return Either(lift(has_value), value, gap)
     return Either(condition, first, second)
@@ -243,7 +257,7 @@ def definite(value: Any) -> Any:
     """Return ``value`` for a use that None does not have, such as a sum."""
     if not isinstance(value, Either):
         return value
-    if value.second is not None:
+    if value.second is not None and not is_infinite(value):
         _refuse_mixture(value)
     return defined_if(value.condition, definite(value.first))
 

@@ -84,6 +84,38 @@ WITH_A_SEQUENCE = {
                 held[j] = room
     """,
     "one of two lists": "p, q = [], [a]\nit = p if free else q\nit.append(a)\nheld[a] = len(p) - len(q)",
+    "a list for each element": """
+        lines = {n: [] for n in Node}
+        for j in Job:
+            if held[j]:
+                lines[home[j]].append(j)
+        free.next = len(lines[home[a]])
+    """,
+    "a list from each pass": """
+        lines = {}
+        for n in Node:
+            lines[n] = [j for j in Job if pods[j, n]]
+        lines[home[a]].append(a)
+        for n in Node:
+            pods[a, n] = len(lines[n])
+    """,
+    "infinity": """
+        least = float("inf")
+        for j in Job:
+            if held[j] and need[j] < least:
+                least = min(least, need[j])
+        free.next = -1 if least == float("inf") else least
+    """,
+    "ratios": "holder.next = max(Job, key=lambda j: held[j] / need[j])",
+    "a range of the state": "for i in range(need[holder or a]):\n    free.next += i + 1",
+    "many rounds": """
+        total = free
+        for _ in range(40):
+            if total % 2 == held[a] and holder is not None:
+                total = total + total % 3 + held[holder]
+            total += 1
+        free.next = total
+    """,
     "an alias": "one = [a]\nother = one\nif free:\n    other.append(a)\nheld[a] = len(one)",
     "removing from the end": """
         victims = sorted((j for j in Job if held[j]), key=lambda j: -held[j])
@@ -125,7 +157,7 @@ WITH_A_SEQUENCE = {
 REFUSED = {
     "while": "while free:  # here\n    free.next -= 1",
     "try": "if free:\n    try:  # here\n        held[a] = 1\n    finally:\n        pass",
-    "a range of the state": "for _ in range(free):  # here\n    held[a] += 1",
+    "a range without a bound": "for _ in range(free):  # here\n    held[a] += 1",
     "a list that changes in its loop": """
         line = list(Job)
         for j in line:  # here

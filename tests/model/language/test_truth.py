@@ -52,16 +52,6 @@ def value_indexed_again() -> None:
         s.tasks[a][n] = 1  # ERR
 
 
-@mistakes("ends of a range")
-def range_of_a_value() -> None:
-    s = small()
-
-    @s.m.action
-    def act(a: App) -> None:
-        for _ in range(s.tasks[a]):  # ERR
-            s.clock.next += 1
-
-
 # ---- identity
 
 
