@@ -6,16 +6,17 @@
 
     @m.action
     def start(j: Job) -> None:
-        require(~runs[j])
+        require(not runs[j])
         runs[j] = True
 
 A model checker, a prover and an exporter must all read such a spec, and none of them could read Python. So the function
 of an action or a property runs only once, on symbols in place of values: ``j`` stands for any job. That leaves
 expression trees, which those engines work on. `model.semantics` defines their meaning.
 
-The price is that ordinary Python could silently mean something else. A loop over a sort runs once, and ``x is y``
-cannot be overloaded. So much of this package rejects code that would go wrong. It reads bytecode for that because,
-unlike source text, bytecode is also available under ``exec`` and for standard input.
+Python cannot overload ``not``, ``if`` or ``is``, and a loop over a sort runs once. So the *core* has words of its own for
+those, such as ``~`` and ``when``, and much of this package notices code that the core would misread. It reads bytecode
+for that because, unlike source text, bytecode is also available under ``exec`` and for standard input. Such code is
+then translated into the core.
 
 Start at machine/machine.py. The folders are layers, each of which imports only those above it here:
 
@@ -23,6 +24,7 @@ Start at machine/machine.py. The folders are layers, each of which imports only 
     terms                   expressions, and the recording of a function that builds them
     vocabulary              the words that such a function calls: require, sum_, argmin, ...
     machine, data, slips    `Machine`; its sets, queues and channels; the search for likely mistakes
+    translation             plain Python, as the core's words
     printing                a machine as text
     storage                 a machine in a stored file
     variations, mutation    changed copies of a spec, and the edits that make them

@@ -95,6 +95,7 @@ LANGUAGE_LAYERS = [
     ["terms"],
     ["vocabulary"],
     ["machine", "data", "slips"],
+    ["translation"],
     ["printing"],
     ["storage"],
     ["variations", "mutation", "released"],

@@ -71,8 +71,8 @@ class DataDeclarations:
 
         Positions count from 0, and -1 is the last. The value can index variables, constants and sets: ``load[holder]``.
         An action or property NAME that does so gets the property ``NAME_is_well_defined``, which is violated if the
-        index is none where it is evaluated. Guards, ``&``, ``|``, ``implies`` and ``ite`` evaluate from left to right,
-        so write ``require(~holder.is_none(), load[holder] < 3)``.
+        index is none where it is evaluated. Conditions are evaluated from left to right,
+        so write ``require(holder is not None, load[holder] < 3)``.
         """
         return declare_element(self._machine, name, sort, over, init=init)
 

@@ -48,7 +48,7 @@ class Call:
         self.rest: tuple[object, ...] = rest if isinstance(rest, tuple) else ()
         """The arguments for a parameter such as ``*statuses``."""
         self.results: list[Expr] | None = None
-        """What it has returned, if it is translated. Its other expressions then reach its callers too, as conditions."""
+        """What it has returned, if it is translated. Its other expressions may then reach its callers too."""
 
     def may_have_returned(self, expr: Expr) -> bool:
         """Whether ``expr``, which was built during this call, may be its result or a copy of that."""

@@ -53,7 +53,7 @@ def internal_names() -> frozenset[str]:
     while classes:
         found = classes.pop()
         if not owner_of(found).is_spec:  # a sort may have attributes of the user's own
-            names.update(dir(found), found.__static_attributes__)
+            names.update(dir(found), vars(found).get("__static_attributes__", ()))
             classes += found.__subclasses__()
     return frozenset(name for name in names - DOCUMENTED if not name.startswith("_"))
 

@@ -248,7 +248,7 @@ def implies(premise: Operand, conclusion: Operand) -> Expr:
 
 
 def among(value: Expr, *options: Operand) -> Expr:
-    """Whether ``value`` equals one of ``options``. Use it instead of ``in``."""
+    """Whether ``value`` equals one of ``options``. It is the core's ``in``."""
     if not options:
         raise SpecError("among() takes at least one option", where())
     result = compare("==", value, options[0])

@@ -27,15 +27,15 @@ _MEANT = (
 class SortMeta(type):
     """Makes a sort class iterable in quantifiers and ``for`` statements."""
 
-    def __iter__[S: Sort](cls: type[S]) -> Iterator[S]:  # type: ignore[misc]
+    def __iter__[S](cls: type[S]) -> Iterator[S]:  # type: ignore[misc]
         frame = sys._getframe(1)
         # list(App), enumerate(App), *App and zip(App, ...) do not come from GET_ITER.
         instructions, i = bytecode.executing(frame)
         if instructions[i].opname != "GET_ITER":
             raise _no_elements(cls, frame)
-        return _one_symbol(cls)
+        return _one_symbol(cls)  # type: ignore[type-var]  # with a bound on S, mypy would refuse sorted(Job)
 
-    def __reversed__(cls) -> NoReturn:
+    def __reversed__[S](cls: type[S]) -> Iterator[S]:  # type: ignore[misc]
         message = f"{cls.__name__} has no elements while the spec is read; write reversed(in_order({cls.__name__}))"
         raise SpecError(message, line_of(sys._getframe(1)))
 

@@ -9,6 +9,7 @@ import ast
 import enum
 import itertools
 import operator
+import pkgutil
 import sys
 import threading
 from collections.abc import Callable, Iterator
@@ -340,10 +341,11 @@ def record(
         return run(_check_writes)
     except SpecError as error:
         refusal = error
-    from model.language.translation.bodies import record_translated
-
+    # By name, because that package imports this one. A spec in core words never loads it.
+    record_translated = pkgutil.resolve_name("model.language.translation.bodies:record_translated")
     was_core = is_rerun() and machine is not None and name not in machine._audit.translated
-    return record_translated(run, refusal, was_core=was_core)
+    recorded: tuple[Recording, object] = record_translated(run, refusal, was_core=was_core)
+    return recorded
 
 
 def _check_writes(recording: Recording) -> None:

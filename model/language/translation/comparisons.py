@@ -55,7 +55,7 @@ def truth(value: Any) -> Condition:
         return bool(value.value)
     if isinstance(value, Expr):
         if isinstance(value.type, EnumType):
-            return both(*(value != member for member in value.type.members if not member))
+            return both(*(value != member for member in value.type.members if not operator.truth(member)))
         return lift(value) if value.type == BOOL else value != 0
     if isinstance(value, Compound):
         return negation(value.is_empty())  # type: ignore[attr-defined]
@@ -154,7 +154,7 @@ def ordered(sign: str, left: Any, right: Any) -> Any:
     if sign in (">", ">=") and not (type_of(left) or type_of(right)):
         return ordered(sign.replace(">", "<"), right, left)
     if isinstance(left, Compound) or isinstance(right, Compound):
-        container = left if isinstance(left, Compound) else right
+        container: Any = left if isinstance(left, Compound) else right
         return container.is_subset(left, right, is_strict=sign == "<")
     if is_tuple(left) and is_tuple(right):
         result = ORDERINGS[sign](len(left), len(right))

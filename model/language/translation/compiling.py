@@ -80,8 +80,13 @@ def _definitions(code: CodeType) -> Iterator[Function]:
         if isinstance(node, ast.Lambda) and node.lineno == code.co_firstlineno:
             yield node
         elif isinstance(node, ast.FunctionDef):
-            if min(part.lineno for part in (node, *node.decorator_list)) == code.co_firstlineno:
+            if _first_line(node) == code.co_firstlineno:
                 yield node
+
+
+def _first_line(function: ast.FunctionDef) -> int:
+    """A function's code begins at its first decorator."""
+    return function.decorator_list[0].lineno if function.decorator_list else function.lineno
 
 
 def _is_source_of(function: Function, code: CodeType) -> bool:
@@ -111,7 +116,7 @@ def _bare(function: Function) -> Function:
             parameter.annotation = None
     if isinstance(bare, ast.FunctionDef):
         bare.name = "<function>"  # its own name must still mean what it means outside
-        bare.lineno = min(part.lineno for part in (bare, *bare.decorator_list))  # the first line of its code
+        bare.lineno = _first_line(bare)
         bare.decorator_list, bare.returns, bare.type_params = [], None, []
     return bare
 

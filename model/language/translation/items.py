@@ -186,7 +186,8 @@ def position_of(item: Item, items: Sequence[Item]) -> Any:
 
 def is_first(item: Item, items: Sequence[Item]) -> Condition:
     """Return whether ``item``, which is one of ``items``, is present and the first."""
-    return named("is_first", both(item.is_present, is_empty(list(_rivals(item, items)))))
+    condition: Condition = named("is_first", both(item.is_present, is_empty(list(_rivals(item, items)))))
+    return condition
 
 
 # ---- questions that need no order
@@ -221,7 +222,7 @@ def total(items: Sequence[Item]) -> Any:
 
 
 def _added(terms: list[Any]) -> Any:
-    symbolic = [term for term in terms if isinstance(term, Expr)]
+    symbolic: list[Any] = [term for term in terms if isinstance(term, Expr)]
     plain = sum(term for term in terms if not isinstance(term, Expr))
     if not symbolic or type(plain) is not int or plain != 0:
         symbolic.append(plain)

@@ -41,7 +41,7 @@ from model.language.vocabulary.shares import share
 
 _ARITHMETIC: Final = ("add", "sub", "mul", "floordiv", "mod")
 _OF_SETS: Final = {"or": "union", "and": "intersection", "sub": "difference"}
-_IN_PLACE: Final = {
+_IN_PLACE: Final[dict[tuple[type, str], Callable[[Any, Any], None]]] = {
     (List, "add"): List.extend,
     (Set, "or"): Set.update,
     (Set, "and"): Set.intersection_update,
@@ -340,7 +340,8 @@ class Target:
 
 def _set_attribute(owner: Any, name: str, new: Any) -> None:
     if isinstance(owner, Expr) or owner_of(type(owner)) is Owner.MODEL:
-        if name != "next" and (type(owner).__setattr__ in (ReadOnly.__setattr__, object.__setattr__)):
+        setter: object = type(owner).__setattr__
+        if name != "next" and setter in (ReadOnly.__setattr__, object.__setattr__):
             refuse(f"{owner!r}.{name} cannot be set, and would not change the state")
         setattr(owner, name, definite(new))
         return

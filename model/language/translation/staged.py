@@ -127,13 +127,16 @@ def _keep(place: Place, value: Any, start: Any, variable: _Carried | None, scope
 
 def _begin_passes(loop: Loop, scope: Scope, outer: Stage) -> Item:
     """Begin the first stage inside the loop, and return the item of its pass."""
-    reading, item = current(), scope.item
+    reading = current()
+    item: Item = scope.item
     (symbol,) = item.symbols
+    assert isinstance(symbol, Sort)
     if any(rank.value is ARBITRARY for rank in _deciding_ranks(item)):
         scope.give_up()
     count = declaration_of(type(symbol)).size
     for around in outer.symbols:
-        count *= len(around.domain) if isinstance(around.domain, range) else declaration_of(type(around)).size
+        assert reading.recording.machine is not None
+        count *= len(reading.recording.machine.values(around.domain))
     if count > MAX_PASSES:
         scope.give_up()
     if is_in_order_of_sort(item):

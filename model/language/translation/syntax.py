@@ -264,7 +264,8 @@ class _Rewriter(ast.NodeTransformer):
         return _do("leave_function", node.value and self.visit(node.value))
 
     def visit_Raise(self, node: ast.Raise) -> ast.AST:
-        return ast.If(_call("is_certain"), [self.generic_visit(node)], [_do("fail")])
+        self.generic_visit(node)
+        return ast.If(_call("is_certain"), [node], [_do("fail")])
 
     def visit_Assert(self, node: ast.Assert) -> list[ast.stmt]:
         failure = ast.Assert(ast.Constant(False), node.msg and self.visit(node.msg))
@@ -401,7 +402,7 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
         function = _call("callee", self.visit(node.func))
-        arguments = [
+        arguments: list[ast.expr] = [
             ast.Starred(_call("arguments", self.visit(argument.value)))
             if isinstance(argument, ast.Starred)
             else _call("argument", self.visit(argument))

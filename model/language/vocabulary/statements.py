@@ -26,8 +26,11 @@ from model.language.terms.types import check_value_domain
 from model.language.terms.walking import operands
 
 
-def require(*conditions: Operand, **named: Operand) -> None:
-    """The action fires only where all conditions hold. A keyword names one, so that a variation can refer to it."""
+def require(*conditions: object, **named: object) -> None:
+    """The action fires only where all conditions hold. A keyword names one, so that a variation can refer to it.
+
+    Inside an ``if`` or a loop, they must hold wherever Python reaches the call.
+    """
     current = recording("require()", Kind.ACTION)
     if current.loops or current.conditions:
         raise SpecError(

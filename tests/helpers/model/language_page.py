@@ -73,27 +73,17 @@ CHAPTERS: Final = (
     Chapter("Pictures", "See [the example](python.md#draw-a-spec-as-a-cluster).", ("picture",), Machine, "m."),
     Chapter(
         "Actions",
-        "A function whose parameters are sorts. Reads see the state before the step, and all writes happen at once.",
+        "A function in [plain Python](#plain-python), whose parameters are sorts. A parameter with a default keeps that value.",
         ("action", "terminal", "enabled", "any_enabled"),
         Machine,
         "m.",
     ),
-    Chapter("Inside an action", "", ("require", "when", "choose", "choose_subset", "in_order", "then", "let", "local")),
-    Chapter(
-        "Expressions",
-        "`+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, `& | ~`; and these.",
-        ("ite", "implies", "among", "first", "successor", "predecessor"),
-    ),
-    Chapter(
-        "Quantifiers",
-        "Over all elements of one or more sorts: `sum_(held[j] for j in Job)`. A generator may also take up to 1,000\n"
-        "values of a range, an enum or a list. A list of expressions works too.",
-        ("all_", "any_", "sum_", "count_", "min_", "max_"),
-    ),
+    Chapter("Inside an action", "", ("require", "choose", "choose_subset")),
+    Chapter("Expressions", "Beside Python's own, there are these.", ("implies", "successor", "predecessor")),
     Chapter(
         "Orders and shares",
         "See [Volcano's order of queues and jobs](../../examples/volcano-order/README.md) for a complete spec.",
-        ("is_argmin", "is_argmax", "argmin", "argmax", "share", "dominant"),
+        ("is_argmin", "is_argmax", "share", "dominant"),
     ),
     Chapter(
         "Properties",
@@ -148,6 +138,17 @@ CHAPTERS: Final = (
         "line.",
     ),
     Chapter("Timer methods", "", ("start", "stop", "expire", "running", "expired", "off", "left"), Timer, "timeout."),
+    Chapter(
+        "Core words",
+        "Plain Python is translated into these words, so a spec needs them only outside its actions and properties.\n"
+        "The operators of the core are `+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, and `& | ~` for\n"
+        "conditions. A quantifier takes a generator over sorts, as in `sum_(held[j] for j in Job)`, or up to 1,000\n"
+        "values of a range, an enum or a list. See also [bodies in core words](#bodies-in-core-words).",
+        (
+            *("ite", "among", "first", "all_", "any_", "sum_", "count_", "min_", "max_", "argmin", "argmax"),
+            *("when", "in_order", "then", "let", "local"),
+        ),
+    ),
 )
 
 
@@ -181,7 +182,8 @@ def _preface() -> str:
     return """Start with [Write a spec](../specs/writing-a-spec.md). The entries come from the docstrings of
 [model/language](../../model/language/__init__.py), and [the interpreter](../../model/semantics/__init__.py)
 defines the semantics. Below, `m` is a `Machine`. An integer, a boolean or an enum member
-works wherever an expression does. The last section lists [common mistakes](#mistakes-in-a-spec)."""
+works wherever an expression does. The last sections say how [plain Python](#plain-python) is read, and list
+[common mistakes](#mistakes-in-a-spec)."""
 
 
 def _signature(word: Callable[..., Any]) -> str:
