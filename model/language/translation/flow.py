@@ -206,9 +206,10 @@ def leave(exits: list[State], frame: FrameType | None, result: Any = None) -> No
 # ---- functions
 
 
-def begin_function(shared: tuple[str, ...], nonlocals: Sequence[str]) -> None:
-    """Begin a function that assigns ``nonlocals``."""
+def begin_function(shared: tuple[str, ...], nonlocals: Sequence[str], has_statements: bool) -> None:
+    """Begin a function that assigns ``nonlocals``. If it ``has_statements`` that act, a call may discard its result."""
     reading = current()
+    reading.effects += has_statements  # even if the spec's parameters switch them off
     for name in nonlocals:
         owner = next((function for function in reversed(reading.functions) if name in function.shared), None)
         if owner is None:

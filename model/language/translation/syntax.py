@@ -131,6 +131,15 @@ def _assigned_names(roots: Iterable[ast.AST]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
+def _may_act(function: ast.FunctionDef) -> bool:
+    """Whether it has a write, or a call whose result it does not use."""
+    for node in _own_nodes(function.body):
+        match node:
+            case ast.Subscript(ctx=ast.Store()) | ast.Attribute(ctx=ast.Store()) | ast.Expr(ast.Call()):
+                return True
+    return False
+
+
 def _nonlocal_names(nodes: Iterable[ast.AST]) -> set[str]:
     return {name for node in nodes if isinstance(node, ast.Nonlocal) for name in node.names}
 
@@ -191,7 +200,7 @@ class _Rewriter(ast.NodeTransformer):
         shared = (_nonlocal_names(inside) - nonlocals) & own
         docstring = node.body[:1] if ast.get_docstring(node) is not None else []
         begin, end = (
-            _do("begin_function", tuple(sorted(shared)), tuple(sorted(nonlocals))),
+            _do("begin_function", tuple(sorted(shared)), tuple(sorted(nonlocals)), _may_act(node)),
             ast.Return(_call("end_function")),
         )
         _place(begin, _start_of((declarations or node.body)[0]))
