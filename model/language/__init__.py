@@ -13,7 +13,7 @@ A model checker, a prover and an exporter must all read such a spec, and none of
 of an action or a property runs only once, on symbols in place of values: ``j`` stands for any job. That leaves
 expression trees, which those engines work on. `model.semantics` defines their meaning.
 
-Python cannot overload ``not``, ``if`` or ``is``, and a loop over a sort runs once. So the *core* has words of its own for
+Python cannot overload ``not``, ``if`` or ``is``, and a loop over a sort runs once. So the *core* has words for
 those, such as ``~`` and ``when``, and much of this package notices code that the core would misread. It reads bytecode
 for that because, unlike source text, bytecode is also available under ``exec`` and for standard input. Such code is
 then translated into the core.

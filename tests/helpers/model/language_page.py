@@ -73,7 +73,8 @@ CHAPTERS: Final = (
     Chapter("Pictures", "See [the example](python.md#draw-a-spec-as-a-cluster).", ("picture",), Machine, "m."),
     Chapter(
         "Actions",
-        "A function in [plain Python](#plain-python), whose parameters are sorts. A parameter with a default keeps that value.",
+        "A function in [plain Python](#plain-python), whose parameters are sorts.\n"
+        "A parameter with a default keeps that value.",
         ("action", "terminal", "enabled", "any_enabled"),
         Machine,
         "m.",
@@ -140,8 +141,8 @@ CHAPTERS: Final = (
     Chapter("Timer methods", "", ("start", "stop", "expire", "running", "expired", "off", "left"), Timer, "timeout."),
     Chapter(
         "Core words",
-        "Plain Python is translated into these words, so a spec needs them only outside its actions and properties.\n"
-        "The operators of the core are `+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, and `& | ~` for\n"
+        "Plain Python is translated into this core, so a spec needs it only outside its actions and properties.\n"
+        "Its operators are `+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, and `& | ~` for\n"
         "conditions. A quantifier takes a generator over sorts, as in `sum_(held[j] for j in Job)`, or up to 1,000\n"
         "values of a range, an enum or a list. See also [bodies in core words](#bodies-in-core-words).",
         (
