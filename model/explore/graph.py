@@ -56,7 +56,8 @@ class Components:
 
     def numbers(self, states: NDArray[Any]) -> NDArray[np.uint32]:
         """The component of each of the ``states``, counted from 0."""
-        return analyses.EXCLUDED - 1 - self.marks[states]
+        numbers: NDArray[np.uint32] = analyses.EXCLUDED - 1 - self.marks[states]
+        return numbers
 
 
 @dataclass(frozen=True, slots=True)

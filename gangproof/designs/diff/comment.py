@@ -12,8 +12,9 @@ import itertools
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
+from gangproof.designs.check.costs import calls_text
 from gangproof.designs.diff.answer import healed_names, notes
-from gangproof.designs.diff.runs import healing
+from gangproof.designs.diff.runs import begins_with, healing
 from gangproof.output.document import Block, Bullets, Heading, Headline, Step, Steps
 from gangproof.output.text import counted
 from model.difference import Difference
@@ -128,6 +129,7 @@ def _claim(part: Difference, name: str) -> str:
 
 def _one_run(found: Diffed, shown: str | None) -> Iterator[Block]:
     """A new fault comes first, then a run that no longer fails, an old fault, and a run that only one spec has."""
+    part: Difference
     gains = [(part, name) for part in found.scopes or [found] for name in healed_names(part)]
     name = shown or found.leading_name
     is_old_news = shown is None and (name is None or bool(found[name].counts_as))
@@ -148,6 +150,19 @@ def _one_run(found: Diffed, shown: str | None) -> Iterator[Block]:
         part = found.part_with(runs)
         yield Heading(f"A run that is possible only {'before' if runs.side == 'old' else 'after'} the change")
         yield from _run(found, part, runs.trace, part.machines[runs.side == "new"], runs.parting)
+        trace = runs.trace
+    else:
+        return
+    if not found.scopes:
+        yield from _other_runs(found, trace)
+
+
+def _other_runs(found: Diffed, told: Trace) -> Iterator[str]:
+    """Yield a sentence for a run that only one spec has, unless the run that is ``told`` begins with it."""
+    for runs in found.comparisons:
+        if runs.trace is not None and runs.trace.steps and not begins_with(told, runs.trace):
+            calls = calls_text([step.call for step in runs.trace.steps])
+            yield f"This is possible only {'before' if runs.side == 'old' else 'after'} the change: {calls}."
 
 
 def _run(found: Diffed, part: Difference, trace: Trace, machine: Machine, parting: Parting | None) -> Iterator[Block]:

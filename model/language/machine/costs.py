@@ -23,6 +23,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from model.language.data.base import TRUE, Derived, Handle, fresh, sorts_of
+from model.language.machine.state_declarations import declare_variable
 from model.language.python.errors import SpecError, standing_at, where
 from model.language.terms.components import Action
 from model.language.terms.definitions import expressions_of
@@ -97,7 +98,7 @@ def declare_cost(machine: Machine, name: str, index: Any, at_most: int | None) -
     """See `Machine.cost`."""
     closed("a cost")
     machine._note_scope()
-    if not isinstance(name, str) or not name.isidentifier():
+    if not name.isidentifier():
         raise SpecError(f"a name must be a Python identifier, not {name!r}", where())
     sorts = sorts_of(machine, name, index, _MAX_SORTS)
     cells = next((known for known in machine.costs if known.name == name), None)
@@ -114,14 +115,16 @@ def declare_cost(machine: Machine, name: str, index: Any, at_most: int | None) -
     return Cost(machine, cells)
 
 
-def _declare_limit(machine: Machine, cells: CostCells, at_most: int) -> None:
+def _declare_limit(machine: Machine, cells: VariableBase, at_most: int) -> None:
     if not (is_open(at_most) or type(at_most) is int) or at_most < 0:
         raise SpecError(f"{cells.name}: at_most takes an integer from 0, not {at_most!r}", where())
     if _counter(machine, cells) is not None:
         raise SpecError(f"the cost {cells.name} has a limit already", where())
     values = range(at_most + 2)  # the last one stands for every total above the limit
     name = _counter_name(cells)
-    counter = machine.variable(name, cells.sorts, values, 0) if cells.sorts else machine.scalar(name, values, 0)
+    counter = (
+        declare_variable(machine, name, cells.sorts, values, 0) if cells.sorts else machine.scalar(name, values, 0)
+    )
     symbols = fresh(cells.sorts)
     is_within = Read(counter, symbols) < values[-1]
     doc = f"In each run, {cells.name} adds up to at most {values[-2]}."
