@@ -135,7 +135,8 @@ def difference(
         totals=totals,
     )
     # Even without edits: a change from `quota` to `2` gives the same machine at quota=2.
-    if mapping is None and _has_same_properties(found) and not found.costs and comparison.has_same_graph():
+    has_same_totals = not any(figures.increase for figures in totals.values())
+    if mapping is None and _has_same_properties(found) and has_same_totals and comparison.has_same_graph():
         return replace(found, effect=replace(found.effect, is_none=True), warnings=(*found.warnings, NO_EFFECT))
     return found
 

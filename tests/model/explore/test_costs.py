@@ -234,3 +234,12 @@ def test_a_removed_action_is_a_gain_unless_a_new_one_may_take_its_place():
         new.state.level.next = 0
 
     assert gangproof.diff(new).totals == {}
+
+
+def test_a_step_that_changes_nothing_is_an_effect_only_if_it_costs():
+    for amount, has_no_effect in ((0, True), (1, False)):
+        old, new = (
+            walk([(0, 1, 1, False)], has_counter=False),
+            walk([(0, 1, 1, False), (0, 0, amount, False)], has_counter=False),
+        )
+        assert gangproof.diff(old, new).effect.is_none == has_no_effect
