@@ -57,13 +57,13 @@ class NodeRules:
             raise NotModelled("several types of GPUs")
 
         def is_in_a_partition(of_node: set[str]) -> bool:
-            return not of_node.isdisjoint(partitions.lower().split(","))
+            return not _in_lower_case(of_node).isdisjoint(partitions.lower().split(","))
 
         terms = [
             self._on_label(PARTITION_LABEL, partitions, is_in_a_partition),
             self._on_label(FEATURES_LABEL, features, functools.partial(has_features, features)),
             # We count the GPUs of a node together, so one with several types cannot serve a request for one of them.
-            self._on_label(MODEL_LABEL, min(types, default=""), lambda of_node: types == of_node),
+            self._on_label(MODEL_LABEL, min(types, default=""), lambda of_node: types == _in_lower_case(of_node)),
             *(self._with_enough(name, least) for name, least in sorted(gres)),
         ]
         required = tuple(filter(None, terms))
@@ -80,7 +80,7 @@ class NodeRules:
         if values == {None}:
             self.ignored.add(f"{key} {asked}")
             return None
-        allowed = sorted(value for value in values if value and suits(set(value.lower().split(","))))
+        allowed = sorted(value for value in values if value and suits(set(value.split(","))))
         if len(allowed) == len(values):
             return None
         if allowed:
@@ -99,6 +99,10 @@ class NodeRules:
             return False
         labels = (node.labels.get(PARTITION_LABEL) for node in self.kinds if node.why_not_selected(rules) is None)
         return not set(partitions.split(",")).intersection(*(label.split(",") for label in labels if label))
+
+
+def _in_lower_case(names: set[str]) -> set[str]:
+    return {name.lower() for name in names}
 
 
 def without_excluded(rules: Constraints, excluded: str) -> Constraints:

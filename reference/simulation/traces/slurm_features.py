@@ -20,8 +20,8 @@ def is_plain(expression: str) -> bool:
 
 
 def has_features(expression: str, of_node: Set[str]) -> bool:
-    """Return whether a node with these features, in lower case, suits a plain expression."""
-    wanted = set(re.split("[|&,]", expression.lower()))
+    """Return whether a node with these features suits a plain expression. Slurm tells ``A100`` from ``a100``."""
+    wanted = set(re.split("[|&,]", expression))
     return bool(wanted & of_node) if "|" in expression else wanted <= of_node
 
 
@@ -36,7 +36,7 @@ class FeatureRules:
         """Return None if the job may run on any node."""
         if expression in ("", "(null)"):
             return None
-        suitable = sorted(value for value in self._offered if has_features(expression, set(value.lower().split(","))))
+        suitable = sorted(value for value in self._offered if has_features(expression, set(value.split(","))))
         # The job has run. If no node suits it, our list of the nodes' features is incomplete.
         if not (suitable and is_plain(expression)):
             self.not_applied.add(expression)

@@ -208,6 +208,13 @@ def test_a_job_avoids_its_excluded_nodes(scheduled, excluded, hosts):
     assert pods_by_node(result) == hosts
 
 
+@pytest.mark.parametrize("feature", ["ib", "IB"])
+def test_features_that_differ_in_case_are_different(scheduled, feature):
+    nodes = "".join(node(f"with-{name}").rstrip() + f"\n   AvailableFeatures={name}\n\n" for name in ("ib", "IB"))
+    result = scheduled(with_column("FEATURES", (job(1, 8), feature), (job(2, 8), feature)), nodes)
+    assert pods_by_node(result) == {f"with-{feature}": 1}
+
+
 def test_a_job_that_shares_nodes_only_with_its_user_takes_no_part(scheduled):
     result = scheduled(with_column("OVER_SUBSCRIBE", (job(1, 1), "USER"), (job(2, 1), "OK")), node("a"))
     assert result.placement.admitted == ("2",)

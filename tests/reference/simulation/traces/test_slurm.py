@@ -94,7 +94,8 @@ def test_an_ignored_column_is_named_if_it_would_change_the_result(column, harmle
     ("constraint", "label", "more", "longest_wait", "status"),
     [
         ("h100", "features", {}, HOUR, 0),
-        ("H100&eth", "features", {}, HOUR, 0),
+        ("h100&eth", "features", {}, HOUR, 0),
+        ("H100&eth", "features", {}, 0, 3),
         ("h100|v100", "features", {}, 0, 0),
         ("h100", "model", {}, 0, 3),
         ("ib", "features", {}, 0, 3),
