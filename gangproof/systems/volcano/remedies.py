@@ -165,7 +165,10 @@ class VolcanoRemedies(Remedies):
         """A Volcano Job has no deadline, but a policy can end it when its pods stay pending."""
         if question is not Question.DEADLOCK:
             return Remedies.workaround(question)
-        return "Give each Job a policy for the event PodPending with a timeout, so that a stuck one frees its pods."
+        return (
+            "Give each Job a policy such as {event: PodPending, action: AbortJob, timeout: 10m}, "
+            "so that a stuck one frees its pods."
+        )
 
     def limits(self) -> Iterator[Setting]:
         """Yield each capability. The webhook compares it with the parent's even if the scheduler does not."""

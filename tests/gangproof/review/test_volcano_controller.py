@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from gangproof import explain_pending, simulate_cluster
 from gangproof.analysis.verification import Question, verify
+from gangproof.systems.volcano.remedies import VolcanoRemedies
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import (
     node,
@@ -88,6 +91,14 @@ def test_a_pending_pod_has_no_task_before_1_14(tmp_path, tag, policies, outlook)
     scheduler = obj("v1", "Pod", "scheduler", spec={"nodeName": "n1", "containers": containers})
     objects = [node(2), queue("a"), scheduler, elastic(**policies), volcano_job("next", 2)]
     assert outlooks(written(tmp_path / "c.json", objects))["next"].outlook.value == outlook
+
+
+def test_the_advised_policy_frees_the_pods_of_a_stuck_job(tmp_path):
+    """Volcano's webhook refuses a policy without an action, and not every action deletes pods."""
+    policy = dict(re.findall(r"(\w+): (\w+)", VolcanoRemedies.workaround(Question.DEADLOCK)))
+    assert policy.keys() == {"event", "action", "timeout"}
+    objects = [node(2), queue("a"), elastic(on_job=[policy]), volcano_job("next", 2)]
+    assert outlooks(written(tmp_path / "c.json", objects))["next"].after_timeouts == ("default/elastic",)
 
 
 def test_a_simulation_aborts_it(tmp_path):
