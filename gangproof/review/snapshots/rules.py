@@ -101,6 +101,21 @@ class Scalar(Rule):
 
 
 @dataclass(frozen=True, slots=True)
+class Name(Rule):
+    """A name of this ``population``. YAML reads a name such as an account's ID as a number, unless it is in quotes."""
+
+    population: Population = ""
+
+    def _apply(self, value: Any, names: Names) -> Any:
+        if type(value) is dict:
+            return removed(value)
+        if type(value) is bool:
+            return value
+        new = names.name(str(value), self.population)
+        return value if new == str(value) else new
+
+
+@dataclass(frozen=True, slots=True)
 class Struct(Rule):
     """A mapping with known fields. With ``keeps_names``, the others keep their names, so that they can be caveats."""
 
@@ -135,7 +150,7 @@ class Struct(Rule):
 class Map(Rule):
     """A mapping with keys that users choose. ``special`` has the rules of particular keys."""
 
-    keys: Scalar
+    keys: Scalar | Name
     values: Rule
     special: Mapping[str, Rule] = field(default_factory=dict)
 
@@ -222,9 +237,9 @@ def _api_version(text: str, names: Names) -> str:
 
 VALUE: Final = Scalar(lambda text, names: names.constant(text))
 """A number, a boolean, a time, a quantity or a constant of an API. ``--anonymize`` replaces any other text."""
-NAME: Final = Scalar(lambda text, names: names.name(text))
-NAMESPACE: Final = Scalar(lambda text, names: names.name(text, "namespace"))
-USER: Final = Scalar(lambda text, names: names.name(text, "user"))
+NAME: Final = Name()
+NAMESPACE: Final = Name("namespace")
+USER: Final = Name("user")
 KEY: Final = Scalar(lambda text, names: names.key(text))
 FIELD: Final = Scalar(lambda text, names: names.field(text))
 RESOURCE: Final = Scalar(lambda text, names: names.resource(text))

@@ -147,3 +147,18 @@ words = st.sampled_from(["master", "mast", "masters", "default", "0", "12", "1a"
 def test_names_stay_distinct_and_in_order(names: set[str]) -> None:
     new = [each["metadata"]["name"] for each in anonymized([make("v1", "Node", name) for name in sorted(names)])]
     assert new == sorted(set(new))
+
+
+def test_a_name_that_yaml_reads_as_a_number_is_replaced_like_any_other() -> None:
+    account, user = 731905524816, 48151623
+    limits = [{"users": [user], "maxapplications": 1_000_000}]
+    root = {"name": "root", "queues": [{"name": account, "limits": limits}, {"name": 7}]}
+    queues = yaml.safe_dump({"partitions": [{"name": "default", "queues": [root]}]})
+    config = make("v1", "ConfigMap", "yunikorn-configs", "yunikorn", data={"queues.yaml": queues})
+    new_config, namespace = anonymized([config, make("v1", "Namespace", str(account))])
+    text = new_config["data"]["queues.yaml"]
+    assert re.findall(f"{account}|{user}", text) == []
+    of_account, short = yaml.safe_load(text)["partitions"][0]["queues"][0]["queues"]
+    assert of_account["name"] == namespace["metadata"]["name"]
+    assert of_account["limits"][0]["maxapplications"] == 1_000_000
+    assert short["name"] == 7
