@@ -162,6 +162,11 @@ class _Census(_Anonymous):
 
     def __init__(self) -> None:
         self.names: dict[Population, set[str]] = {"": set(), "namespace": {"default"}, "user": {"nobody"}}
+        self.resources: set[str] = set()
+
+    def resource(self, text: str) -> str:
+        self.resources.add(text)
+        return super().resource(text)
 
     def name(self, text: str, population: Population = "") -> str:
         self.names[population].add(text)
@@ -171,6 +176,7 @@ class _Census(_Anonymous):
 class _Pseudonyms(_Anonymous):
     def __init__(self, census: _Census) -> None:
         self._populations = census.names
+        self._resources = census.resources
         names = set[str]().union(*census.names.values())
         words = {word.lower() for name in names for word in _WORD.findall(name)}
         kept = {word for word in words if word in _RESERVED or (word.isdecimal() and len(word) <= _LONGEST_INDEX)}
@@ -188,6 +194,11 @@ class _Pseudonyms(_Anonymous):
             return new or word
         # YuniKorn ignores the case of queue names, and selectors do not.
         return new.upper() if word == word.upper() else re.sub("[a-z]", lambda letter: letter[0].upper(), new, count=1)
+
+    def resources_lost_by(self, prefix: str) -> list[str]:
+        new_prefix = self.resource(prefix)
+        renamed = (self.resource(name) for name in self._resources if name.startswith(prefix))
+        return sorted(name for name in renamed if not name.startswith(new_prefix))
 
     def pattern(self, text: str, population: Population) -> str:
         matching = _matching(text.strip(), self._populations[population])

@@ -122,7 +122,9 @@ def _node(value: Any, source: Field) -> yaml.Node:
         pairs = [(_text(key), _node(each, old)) for (key, each), old in zip(value.items(), members, strict=True)]
         return yaml.MappingNode(_TAG + "map", pairs)
     if type(value) is list:
-        return yaml.SequenceNode(_TAG + "seq", [_node(*pair) for pair in zip(value, source.elements(), strict=True)])
+        # A rule can add texts at the end of a list.
+        elements = [_node(*pair) for pair in zip(value, source.elements(), strict=False)]
+        return yaml.SequenceNode(_TAG + "seq", [*elements, *map(_text, value[len(elements) :])])
     spelling = source.document.spelling(source.path) if value == source.value else None
     if type(value) is str and spelling is None:
         return _text(value)

@@ -41,6 +41,10 @@ class Names:
         """Return the name of a resource, such as ``nvidia.com/gpu``."""
         return text
 
+    def resources_lost_by(self, prefix: str) -> list[str]:
+        """Return the new names of the resources that begin with ``prefix``, but not any more once both are renamed."""
+        return []
+
     def group(self, text: str) -> str:
         """Return an API group, or another domain."""
         return text

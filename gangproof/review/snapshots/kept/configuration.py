@@ -157,6 +157,22 @@ def _framework(text: str, names: Names) -> str:
     return ".".join([*map(names.constant, parts[:2]), *map(names.group, parts[2:])])
 
 
+def _kueue_resources(stated: Any, names: Names) -> Any:
+    """A prefix that ends within a word or a domain may not match after renaming, so add the names that it excluded."""
+    kept = _KUEUE_RESOURCES.apply(stated, names)
+    match stated:
+        case {"excludeResourcePrefixes": list(prefixes)}:
+            for prefix in prefixes:
+                kept["excludeResourcePrefixes"] += names.resources_lost_by(str(prefix))
+    return kept
+
+
+_KUEUE_RESOURCES: Final = fields(
+    "quotaCheckStrategy",
+    excludeResourcePrefixes=RESOURCE,
+    transformations=fields("strategy", input=RESOURCE, multiplyBy=RESOURCE, outputs=AMOUNTS),
+    deviceClassMappings=fields(name=RESOURCE, deviceClassNames=NAME, sources=PRESENCE),
+)
 KUEUE: Final = fields(
     "apiVersion kind manageJobsWithoutQueueName",
     managedJobsNamespaceSelector=SELECTOR,
@@ -168,10 +184,5 @@ KUEUE: Final = fields(
         requeuingStrategy=fields("timestamp backoffLimitCount backoffBaseSeconds backoffMaxSeconds"),
     ),
     namespace=NAMESPACE,
-    resources=fields(
-        "quotaCheckStrategy",
-        excludeResourcePrefixes=RESOURCE,
-        transformations=fields("strategy", input=RESOURCE, multiplyBy=RESOURCE, outputs=AMOUNTS),
-        deviceClassMappings=fields(name=RESOURCE, deviceClassNames=NAME, sources=PRESENCE),
-    ),
+    resources=Custom(_kueue_resources, _KUEUE_RESOURCES.member),
 )

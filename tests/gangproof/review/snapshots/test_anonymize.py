@@ -162,3 +162,19 @@ def test_a_name_that_yaml_reads_as_a_number_is_replaced_like_any_other() -> None
     assert of_account["name"] == namespace["metadata"]["name"]
     assert of_account["limits"][0]["maxapplications"] == 1_000_000
     assert short["name"] == 7
+
+
+@pytest.mark.parametrize("prefix", ["nvidia.com/gpu", "networking.gke.io", "aws.amazon", "rdma/hca", "rdma/h", "vpc."])
+def test_kueue_excludes_the_same_resources(prefix: str) -> None:
+    resources = (
+        *("nvidia.com/gpu", "nvidia.com/gpumem", "nvidia.com/mlnxnics", "networking.gke.io.networks/gvnic-1"),
+        *("aws.amazon.com/neuron", "rdma/hca_shared", "rdma/ib", "vpc.amazonaws.com/efa", "memory"),
+    )
+    stated = {"apiVersion": "config.kueue.x-k8s.io/v1beta2", "resources": {"excludeResourcePrefixes": [prefix]}}
+    key = "controller_manager_config.yaml"
+    config = make("v1", "ConfigMap", "kueue-manager-config", "kueue-system", data={key: yaml.safe_dump(stated)})
+    node = make("v1", "Node", "n", status={"allocatable": dict.fromkeys(resources, "1")})
+    new_config, new_node = anonymized([config, node])
+    prefixes = tuple(yaml.safe_load(new_config["data"][key])["resources"]["excludeResourcePrefixes"])
+    is_excluded = [name.startswith(prefixes) for name in new_node["status"]["allocatable"]]
+    assert is_excluded == [name.startswith(prefix) for name in resources]
