@@ -12,9 +12,9 @@ A body runs once, when it is declared, so ``start`` never sees ``is_urgent``. An
 changes are harmless, such as a further key in a dictionary. So the body runs again with the present values, and the
 change is a slip only if that gives another action or property.
 
-Two kinds of names keep the value that they had at the declaration. One is a name that a loop assigns, so that the loop
-can declare a property in each round. The other is a global name, which a later cell of a notebook may use for
-something else.
+Two kinds of names keep the value that they had at the declaration. One is the variable of a loop, or a name that a loop
+assigns so that it can declare a property in each round. The other is a global name, which a later cell of a notebook
+may use for something else.
 """
 
 import ast
@@ -62,15 +62,24 @@ def _keeps_its_value(place: Binding, names: Names) -> bool:
 
 
 def _assigned_in_loops(names: Names) -> Iterator[str]:
-    """Yield the names and attributes that get a value in each round of some loop."""
+    """Yield the variables of loops, and the names and attributes that a loop assigns if it may declare something."""
     loops = (node for file in names.files.values() for node in file.nodes() if isinstance(node, ast.For | ast.While))
     for loop in loops:
-        for node in nodes_in(loop):
+        nodes = list(nodes_in(loop))
+        if not any(map(_may_declare, nodes)):  # such as a loop that only adds up a limit
+            nodes = list(ast.walk(loop.target)) if isinstance(loop, ast.For) else []
+        for node in nodes:
             match node:
                 case ast.Name(id=name, ctx=ast.Store()) | ast.Attribute(attr=name, ctx=ast.Store()):
                     yield name
                 case ast.FunctionDef(name=name):
                     yield name
+
+
+def _may_declare(node: ast.AST) -> bool:
+    """Return whether ``node`` defines a function, or calls one for its effect."""
+    is_bare_call = isinstance(node, ast.Expr) and isinstance(node.value, ast.Call)
+    return is_bare_call or isinstance(node, ast.FunctionDef | ast.Lambda)
 
 
 def _would_differ[Part: (Action, Property)](machine: Machine, part: Part, changed: Iterable[Binding]) -> bool:

@@ -29,6 +29,9 @@ def stop(guard, *, is_slip):
         ("class Limits: gpu = 1", "held[j] < Limits.gpu", "Limits.gpu = 2", True),
         ("limit = 1", "held[j] < limit", "limit = 2", True),
         ("limit = 1", "held[j] < limit", "for limit in (2, 3): pass", False),
+        ("limit = 1", "held[j] < limit", "for extra in (2, 3): limit += extra", True),
+        ("limit = 0\nfor extra in (0, 1): limit += extra", "held[j] < limit", "limit = 2", True),
+        ("rules = (idle,)", "all_(rule(j) for rule in rules)", "for new in [waiting.contains]: rules += (new,)", True),
     ],
 )
 def test_a_value_that_changes_after_its_action(tmp_path, before, guard, after, is_slip):
@@ -84,6 +87,20 @@ for limit in (1, 2):
     assert result["within_1"].outcome == "violated"
     assert result["within_2"].outcome == "holds"
     assert result["reaches_1"].outcome == "holds"
+
+
+def test_a_loop_may_add_up_a_limit_for_the_property_of_each_round(tmp_path):
+    scope = """
+limit = 0
+for extra in (1, 1):
+    limit += extra
+    def within():
+        return all_(held[j] <= limit for j in Job)
+    within.__name__ += f"_{limit}"
+    m.always(within)
+"""
+    spec, _ = write(tmp_path, scope=scope)
+    assert gangproof.machine(spec).warnings == ()
 
 
 def test_a_chosen_variable_is_that_variable(tmp_path):
