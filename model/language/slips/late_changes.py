@@ -82,7 +82,7 @@ def _may_declare(node: ast.AST) -> bool:
     return is_bare_call or isinstance(node, ast.FunctionDef | ast.Lambda)
 
 
-def _would_differ[Part: (Action, Property)](machine: Machine, part: Part, changed: Iterable[Binding]) -> bool:
+def _would_differ(machine: Machine, part: Action | Property, changed: Iterable[Binding]) -> bool:
     """Return whether ``part`` is something else if its body sees the present values of the ``changed`` places."""
     assert part.rerun is not None
     scratch = machine.without_slips()
