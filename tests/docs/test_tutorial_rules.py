@@ -1,4 +1,4 @@
-"""The table of the tutorial: what Python would do silently is an error with its line, and what to write works."""
+"""The rules of the reference: everyday Python and the core's words work, and the rest is an error with its line."""
 
 from __future__ import annotations
 
@@ -37,6 +37,12 @@ def toy(size: int = 2) -> Machine:
 LINE = SPEC[: SPEC.index("{body}")].count("\n") + 1
 
 WRONG = [
+    "while held[j] < size: held[j] += 1",
+    "held[j] == 1; phase[j] = Phase.DONE",
+    "j.held = 1",
+    "held[j] = len(str(j))",
+]
+PLAIN = [
     "if held[j] < size: held[j] += 1",
     "require(held[j] < size and phase[j] == Phase.WAITING); held[j] += 1",
     "require(held[j] < size or phase[j] == Phase.WAITING); held[j] += 1",
@@ -52,7 +58,7 @@ WRONG = [
     "held[j] = 0; phase[j] = ite(held[j] == 0, Phase.DONE, Phase.WAITING)",
     "require(phase[j] is Phase.WAITING); held[j] += 1",
 ]
-RIGHT = [
+CORE = [
     "require(held[j] < size); held[j] += 1",
     "with when(held[j] < size): held[j] += 1",
     "require((held[j] < size) & (phase[j] == Phase.WAITING)); held[j] += 1",
@@ -75,7 +81,7 @@ def built(folder: Path, body: str) -> Machine:
 
 
 @pytest.mark.parametrize("body", WRONG)
-def test_everyday_python_is_refused_with_its_line(tmp_path: Path, body: str) -> None:
+def test_what_python_cannot_say_is_refused_with_its_line(tmp_path: Path, body: str) -> None:
     with pytest.raises(SpecError) as caught:
         built(tmp_path, body)
     found = re.match(r"(.*my_spec\.py):(\d+): ", str(caught.value))
@@ -83,6 +89,6 @@ def test_everyday_python_is_refused_with_its_line(tmp_path: Path, body: str) -> 
     assert int(found[2]) in range(LINE, LINE + body.count("\n") + 1)
 
 
-@pytest.mark.parametrize("body", RIGHT)
-def test_the_suggested_replacement_works(tmp_path: Path, body: str) -> None:
+@pytest.mark.parametrize("body", PLAIN + CORE)
+def test_python_and_the_core_words_work(tmp_path: Path, body: str) -> None:
     assert [action.name for action in built(tmp_path, body).actions] == ["act"]

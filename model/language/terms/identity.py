@@ -140,7 +140,6 @@ def _asks_for_element(value: object, frame: FrameType) -> bool:
 
     It may instead ask whether a helper got an optional argument, or whether the spec has declared a variable.
     """
-    from model.language.data.base import Handle
     from model.language.terms.indexing import ComputedElement
 
     if not isinstance(value, ComputedElement) or not value._may_be_none:
@@ -151,7 +150,8 @@ def _asks_for_element(value: object, frame: FrameType) -> bool:
     if not names:
         at = line_of(frame)
         is_accepted = is_diagnostic(at, ast.Assert) or INTENDED.search(linecache.getline(at.file, at.line))
-        return ORIGINS.get() is not None and not isinstance(value, Handle) and not is_accepted
+        is_variable = hasattr(type(value), "now")
+        return ORIGINS.get() is not None and not is_variable and not is_accepted
     header = definition(code)
     functions = (node for node in nodes_at(header) if isinstance(node, ast.FunctionDef | ast.Lambda))
     signatures = [function.args for function in functions if function.lineno == header.line]

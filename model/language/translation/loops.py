@@ -21,6 +21,9 @@ from model.language.translation.passes import Loop, one_pass
 from model.language.translation.reading import Form, Plan, Scope, caller, current, refuse
 from model.language.translation.staged import staged_passes
 
+_MAX_PASSES = 10_000
+"""Each unrolled pass is one more copy of the loop's statements in the machine."""
+
 
 def passes(source: Any, name: str, assigned: tuple[str, ...], may_break: bool) -> Iterator[Any]:
     """Yield the values for which the statements of a loop over ``source`` run. They assign the names ``assigned``."""
@@ -79,6 +82,9 @@ def _unrolled(loop: Loop, items: list[Item], plan: Plan | None = None) -> Iterat
     for item in sequence:
         if not current().is_alive:
             return
+        current().passes += 1
+        if current().passes > _MAX_PASSES:
+            refuse(f"the loops of this body have more than {_MAX_PASSES:,} passes in all; use smaller sizes")
         yield from one_pass(loop, item)
 
 

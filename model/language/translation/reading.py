@@ -96,6 +96,8 @@ class Reading:
     """By identity, each value that was read by an index, with its variable or constant."""
     depths: dict[int, tuple[object, int]] = field(default_factory=dict)
     """By identity, the expressions whose depth is known."""
+    passes: int = 0
+    """How many passes have been unrolled."""
     is_finished: bool = False
     placeholders: set[int] = field(default_factory=set)
     """The uids of the symbols that stand for a name's value at the start of a pass; see `at_once`."""

@@ -1,0 +1,162 @@
+"""The other parts of gangproof on a spec in plain Python: variations, listings, mutants, exports and proofs."""
+
+import enum
+
+import pytest
+
+import gangproof
+from model.explain.listing import listing
+from model.explore import explore
+from model.language import Machine, Sort, SpecError, Variation, require, sum_, when
+from model.language.storage.digest import digest
+from model.mutants.generation import generate
+
+
+class Job(Sort):
+    """A gang."""
+
+
+Phase = enum.Enum("Phase", "WAITING RUNNING")
+
+
+def pool(jobs: int = 2, size: int = 2, slots: int = 4, checks_slots: bool = True) -> Machine:
+    m = Machine("pool")
+    m.sort(Job, jobs)
+    held = m.variable("held", Job, range(9), init=0)
+    phase = m.variable("phase", Job, Phase, init=Phase.WAITING)
+
+    def used():
+        total = 0
+        for j in Job:
+            total += held[j]
+        return total
+
+    @m.action
+    def take(j: Job):
+        require(held[j] < size and (not checks_slots or used() < slots))
+        if held[j] > size:  # no run comes here
+            return
+        held[j] += 1
+        if held[j] == size:
+            phase[j] = Phase.RUNNING
+
+    @m.action
+    def finish(j: Job):
+        require(phase[j] is Phase.RUNNING)
+        held[j], phase[j] = 0, Phase.WAITING
+
+    @m.always
+    def slots_are_enough():
+        return used() <= slots
+
+    return m
+
+
+def cycle(size: tuple[int, ...] = (2, 1, 2), slots: int = 3) -> Machine:
+    m = Machine("cycle")
+    m.sort(Job, len(size), ordered=True)
+    need = m.constant("need", Job, size)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    def fits(j, chosen):
+        return need[j] + sum(need[k] for k in Job if runs[k] or k in chosen) <= slots
+
+    @m.action
+    def schedule():
+        chosen = []
+        for j in sorted((k for k in Job if not runs[k]), key=lambda k: -need[k]):
+            if fits(j, chosen):
+                chosen.append(j)
+        require(chosen)
+        for j in chosen:
+            runs[j] = True
+
+    @m.action
+    def finish(j: Job):
+        require(runs[j])
+        runs[j] = False
+
+    @m.always
+    def slots_are_enough():
+        return sum(need[j] for j in Job if runs[j]) <= slots
+
+    return m
+
+
+@pytest.mark.extended
+def test_a_branch_that_no_run_takes_is_not_vacuous():
+    assert gangproof.check(pool).exit_status == 0
+
+
+def test_a_variation_drops_one_operand_of_and():
+    new = Variation(pool(slots=3)).drop_guard("take", "used()")
+    assert explore(new).coverage.distinct_states == explore(pool(slots=3, checks_slots=False)).coverage.distinct_states
+
+
+def test_a_variation_may_be_plain_python():
+    plain = Variation(pool()).add_guard("take", lambda j: j is not None and not any(k != j for k in Job))
+    assert explore(plain).coverage.distinct_states == 1
+    replaced = Variation(pool(slots=3)).replace_helper("used", lambda old: old() if old() < 2 else 2)
+    assert explore(replaced).coverage.distinct_states == explore(pool(slots=4)).coverage.distinct_states
+
+
+def test_a_write_that_later_statements_read_cannot_be_dropped_alone():
+    with pytest.raises(SpecError, match="anew"):
+        Variation(pool()).drop_write("take", "held")
+
+
+def test_plain_python_in_a_helper_does_not_change_the_meaning_of_a_loop_in_core_words():
+    m = Machine("core")
+    m.sort(Job, 2, ordered=True)
+    held = m.variable("held", Job, range(9), init=0)
+
+    def total():
+        return sum_(held[k] for k in Job)
+
+    @m.action
+    def level():
+        for j in Job:
+            with when(total() < 3):
+                held[j] += 1
+
+    with pytest.raises(SpecError, match="anew"):
+        Variation(m).replace_helper("total", lambda: sum(held[k] for k in Job))
+
+
+def test_a_listing_quotes_a_cycle_until_a_variation_edits_it():
+    def lines(machine):
+        return [line.strip() for part in listing(machine)["schedule"].parts for line in part.lines]
+
+    assert "chosen.append(j)" in lines(cycle())
+    assert "chosen.append(j)" not in lines(Variation(cycle()).drop_guard("schedule", "chosen"))
+
+
+def test_mutants_name_the_users_source():
+    changes = {mutant.mutation.change for mutant in generate(pool())}
+    assert {"drop the condition `held[j] < size`", "drop the write `held[j] += 1`"} <= changes
+
+
+def test_the_digest_is_the_same_in_each_build():
+    assert digest(cycle()) == digest(cycle())
+
+
+@pytest.mark.extended
+def test_an_action_without_a_sequence_is_proved_for_any_size():
+    assert gangproof.prove(pool, any_size=True, only=["slots_are_enough"]).exit_status == 0
+
+
+def test_an_edited_file_is_not_translated_in_place_of_the_code_that_runs(tmp_path):
+    text = (
+        "from model.language import *\n"
+        "def spec():\n"
+        "    m = Machine('edited')\n"
+        "    x = m.scalar('x', range(3), init=0)\n"
+        "    @m.action\n"
+        "    def step():\n"
+        "        x.next = 1 if x < 2 else 0\n"
+    )
+    file, names = tmp_path / "edited.py", {}
+    file.write_text(text.replace("< 2", "< 1"))
+    exec(compile(text, file, "exec"), names)  # noqa: S102
+    with pytest.raises(SpecError, match="has changed"):
+        names["spec"]()
