@@ -75,7 +75,9 @@ def source_node(site: Site | None) -> ast.AST | None:
     """Return the expression that ``site`` evaluates, or the assignment whose target it sets."""
     source = None if site is None else source_of(site.call.code)
     node = None if site is None or source is None else source.expression(site.call.code, site.offset)
-    return source.parents[node] if source and node and isinstance(getattr(node, "ctx", None), ast.Store) else node
+    if source is None or node is None or not isinstance(getattr(node, "ctx", None), ast.Store):
+        return node
+    return next(around for around in source.ancestors(node) if not isinstance(around, ast.Tuple))
 
 
 def assignment_text(site: Site | None) -> str | None:
