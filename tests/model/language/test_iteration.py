@@ -169,9 +169,9 @@ def generator_used_twice() -> None:
 def generator_function() -> None:
     s = small()
 
-    def values() -> object:
+    def values() -> object:  # ERR
         for a in App:
-            yield s.tasks[a]  # ERR
+            yield s.tasks[a]
 
     @s.m.always
     def claim() -> Expr:
@@ -239,12 +239,12 @@ def exception_in_a_for_statement_that_is_caught() -> None:
 
     @s.m.action
     def act() -> None:
-        try:
+        try:  # ERR
             for a in App:
                 s.ready[a] = True
                 raise LookupError
         except LookupError:
-            pass  # ERR
+            pass
 
 
 @mistakes("Ghost is not declared in this machine")
