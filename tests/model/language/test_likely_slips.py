@@ -239,7 +239,7 @@ DEAD = [
     {"scope": "@staticmethod\ndef small(): return all_(idle(j) for j in Job) #!"},
 ]
 CAUGHT = [
-    {"action": "with contextlib.suppress(Exception):\n    require(0 < held[j] < 2) #!"},
+    {"action": "with contextlib.suppress(Exception): #!\n    require(0 < held[j] < 2)"},
     {"action": "try:\n    held[j] = sise\nexcept: #!\n    pass"},
     {"action": "try:\n    held[j] = {}['a']\nexcept KeyError: #!\n    pass"},
     {"scope": "with contextlib.suppress(KeyError, SpecError):\n    @m.always\n    def small(): return 1 + 1 #!"},

@@ -17,8 +17,8 @@ def while_statement() -> None:
 
     @s.m.action
     def act(a: App) -> None:
-        while s.tasks[a] > 0:
-            s.tasks[a] -= 1  # ERR
+        while s.tasks[a] > 0:  # ERR
+            s.tasks[a] -= 1
 
 
 # ---- membership

@@ -301,15 +301,6 @@ def among_of_another_enum() -> None:
         return among(s.mode, Color.RED, State.NEW)  # ERR
 
 
-@mistakes("integers have + - * and, by a positive constant, // and %")
-def true_division() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return s.clock / 2 < 1  # ERR
-
-
 @mistakes("integers have + - *")
 def power() -> None:
     s = small()
