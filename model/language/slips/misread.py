@@ -52,6 +52,16 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
         yield from _late_binding(node, file)
 
 
+def unread_conditions(node: ast.AST, file: File, translated: Collection[Location]) -> Findings:
+    """Yield ``node`` if it gives a condition a name that nothing reads, in one of the ``translated`` lines."""
+    match node:
+        case ast.Assign([ast.Name() as name], ast.Compare() | ast.BoolOp() | ast.UnaryOp() | ast.Call() as value):
+            is_translated = Location(file.source.file, value.lineno) in translated
+            if is_translated and not name.id.startswith("_") and not file.uses(name, ast.Load):
+                if not isinstance(value, ast.Call) or file.value(value.func) in (all, any):
+                    yield node, f"{name.id} is never used, so {quoted(value)} is not part of the spec"
+
+
 def _is_python_bool(node: ast.expr, file: File) -> bool:
     if (value := file.value(node)) is not UNKNOWN:
         return isinstance(value, bool)

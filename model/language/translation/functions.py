@@ -15,6 +15,7 @@ from model.language.data.queues import ElementQueue
 from model.language.data.sets import SetValue
 from model.language.terms import open_tuples
 from model.language.terms.expressions import Expr, Quantified, implies
+from model.language.terms.open_values import OpenItems
 from model.language.terms.properties import AllCases
 from model.language.terms.sorts import is_sort
 from model.language.terms.types import BOOL, INT, EnumType
@@ -278,6 +279,8 @@ def _if_needed(original: Callable[..., Any], replacement: Callable[..., Any]) ->
     def call(*arguments: Any, **keywords: Any) -> Any:
         is_needed = "key" in keywords or any(map(_needs_translation, (*arguments, *keywords.values())))
         note_encoding(*arguments)
+        if original is isinstance and type(arguments[0]) is OpenItems:  # which ignores the language's own questions
+            arguments[0]._record.examined.add(arguments[0]._name)
         return (replacement if is_needed else original)(*arguments, **keywords)
 
     return call

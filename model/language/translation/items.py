@@ -20,6 +20,7 @@ from model.language.terms.components import SortDeclaration
 from model.language.terms.expressions import Expr, Quantified, Read, Symbol, lift
 from model.language.terms.operators import integer
 from model.language.terms.partial import Partial
+from model.language.terms.sizes import Names
 from model.language.terms.sorts import Sort
 from model.language.terms.types import BOOL
 from model.language.terms.walking import walk
@@ -329,6 +330,15 @@ def is_in_order_of_sort(item: Item) -> bool:
     return deciding.value is item.symbols[0] and not deciding.is_descending
 
 
+def _size_to_unroll(sort: type[Sort]) -> int:
+    """The machine then differs from size to size, which a proof for any size must know."""
+    declared = declaration_of(sort)
+    if isinstance(declared.names, Names):
+        declared.names.size._used("is the number of passes of a loop")
+    current().has_sequence = True
+    return declared.size
+
+
 def _for_each_element(item: Item) -> Iterator[Item]:
     if not item.symbols:
         yield item
@@ -336,8 +346,7 @@ def _for_each_element(item: Item) -> Iterator[Item]:
     symbol, *others = item.symbols
     assert isinstance(symbol, Sort)
     earlier = new_symbol(symbol, "earlier")
-    size = declaration_of(type(symbol)).size
-    current().has_sequence = True
+    size = _size_to_unroll(type(symbol))
     position = Quantified("count", (earlier,), earlier < symbol)
     for turn in range(size):
         element = _element_of_turn(symbol, position == turn, (type(symbol), turn))
@@ -349,8 +358,7 @@ def _for_each_element(item: Item) -> Iterator[Item]:
 def _by_rank(item: Item) -> list[Item]:
     (symbol,) = item.symbols
     assert isinstance(symbol, Sort)
-    size = declaration_of(type(symbol)).size
-    current().has_sequence = True
+    size = _size_to_unroll(type(symbol))
     # If the order is constant, each turn has the same element in every state, and engines compute that only once.
     is_constant = not any(map(_may_vary, expressions_in(tuple(rank.value for rank in item.ranks))))
     ranked = replace(item, is_present=True) if is_constant else item

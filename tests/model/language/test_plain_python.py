@@ -237,6 +237,10 @@ def test_a_simultaneous_loop_beside_plain_python_is_a_slip():
     assert len(machine_of(Program(loop, claim="free > 0 or not free")).warnings) == 1
 
 
+def test_a_condition_that_nothing_reads_is_a_slip():
+    assert len(machine_of(Program("fits = free > 0 and not held[a]\nheld[a] = 1")).warnings) == 1
+
+
 @pytest.mark.extended
 @settings(max_examples=40, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 @given(st.integers(0, 10**6), st.integers(1, 2))

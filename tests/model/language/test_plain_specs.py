@@ -160,3 +160,27 @@ def test_an_edited_file_is_not_translated_in_place_of_the_code_that_runs(tmp_pat
     exec(compile(text, file, "exec"), names)  # noqa: S102
     with pytest.raises(SpecError, match="has changed"):
         names["spec"]()
+
+
+def streak(jobs: int = 2) -> Machine:
+    m = Machine("streak")
+    m.sort(Job, jobs, ordered=True)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    @m.action
+    def toggle(j: Job):
+        runs[j] = not runs[j]
+
+    @m.always
+    def streak_is_short():
+        length = 0
+        for j in Job:
+            length = length + 1 if runs[j] else 0
+        return length < 40
+
+    return m
+
+
+@pytest.mark.extended
+def test_an_unrolled_loop_is_not_proved_for_other_sizes():
+    assert gangproof.prove(streak, any_size=True, only=["streak_is_short"]).exit_status != 0
