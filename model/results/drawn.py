@@ -45,7 +45,7 @@ class SmallValues:
     rejected: int
     """Further sets, which the spec does not accept."""
     fixed: Mapping[str, object]
-    """The numbers other than sizes that have kept their values."""
+    """The switches of the user's function, and the numbers other than sizes, that have kept their values."""
     derived: tuple[str, ...] = ()
     """Those that the spec has computed from the others."""
     shared: tuple[str, ...] = ()

@@ -215,7 +215,7 @@ class SmallValueSearch:
             top=min(values[-1] for values in amounts),
             sets=sets,
             rejected=box.count - sets,
-            fixed={name: space.given[name] for name in (*others, *space.off, *space.kept)},
+            fixed={name: space.given[name] for name in (*others, *space.switches, *space.off, *space.kept)},
             derived=space.derived,
             violated=tuple(dict.fromkeys(violated)),
         )

@@ -52,7 +52,7 @@ class RangesJson(TypedDict):
 class SmallValuesJson(TypedDict):
     """Every set of the ranges was searched at the given sizes, apart from those that the spec has rejected.
 
-    Of the other numbers, those in fixed kept their values, and the spec computed those in derived. Each table in shared
+    The numbers and switches in fixed kept their values, and the spec computed those in derived. Each table in shared
     had one value for all elements. Each property holds in all sets, unless it is in violated.
     """
 

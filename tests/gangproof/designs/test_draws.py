@@ -235,6 +235,13 @@ def test_small_values_name_a_given_number_but_no_given_size(edited):
     assert "quota=5 unchanged" in headline(result)
 
 
+def test_small_values_name_a_switch_that_only_the_samples_flip(edited):
+    switch = ("quota: int = 4", "quota: int = 4, old: bool = False")
+    result = gangproof.check(edited(switch, (GATE, f"{GATE}, need[j] >= (0 if old else -1)")), draws=10)
+    assert result.draws.small_values.fixed == {"old": False}
+    assert "old=false unchanged" in headline(result)
+
+
 def test_small_values_name_a_derived_default(edited):
     variation = """
 import gangproof

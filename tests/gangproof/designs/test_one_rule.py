@@ -123,7 +123,7 @@ def mentioned(told):
     names = {*told.get("violated", ()), *told.get("left_out_violated", ())}
     if told.get("verdict") == "violated" and "kind" in told:
         names.add(told["name"])
-    if isinstance(told.get("new"), dict) and told["new"].get("verdict") == "violated" and "change" in told:
+    if told.get("new") == "violated" and "change" in told:
         names.add(told["name"])
     for listed in (*told.get("undeclared", ()), *told.get("broken_scopes", ())):
         names.update(listed["properties"])
@@ -157,8 +157,9 @@ def run_everything(design, only):
 
     # A diff judges only the change, which here concerns only the quota.
     changed = gangproof.diff(right, spec, only=only, draws=12)
-    assert_rule(changed, {*unselected, "deadlock_free", "some_gang_runs"})
+    broken = assert_rule(changed, {*unselected, "deadlock_free", "some_gang_runs"})
     if has_flaw:
+        assert "within_quota" in broken, changed
         assert changed.exit_status != 0, changed
 
     proof = gangproof.prove(spec, only=only, any_values=True)
