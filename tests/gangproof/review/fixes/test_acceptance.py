@@ -136,7 +136,7 @@ def test_a_limit_on_applications_states_its_price(tmp_path):
 @pytest.mark.extended
 def test_a_gang_that_waits_with_a_running_timeout_is_not_promised_to_start():
     (fix,) = find_fixes(EXAMPLES / "stuck-gangs", quick=True).problems[0].fixes
-    assert (fix.gains, fix.unblocks, fix.may_time_out) == (("speech",), (), ("vision",))
+    assert (fix.gains, fix.unblocks, fix.may_time_out) == ((), ("speech",), ("vision",))  # either may get the new GPU
 
 
 def test_the_default_minimum_of_a_job_is_lowered_to_its_completions(tmp_path):
