@@ -10,7 +10,7 @@ import contextlib
 from collections.abc import Callable, Collection, Iterator
 from typing import Final, NamedTuple
 
-from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_at
+from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_in
 from gangproof.designs.drivers.subject import Subject
 from model.conform.candidates import BudgetSpent
 from model.driving.protocol import Call, Misfit
@@ -139,7 +139,7 @@ class Simplifier:
         if (machine := self._sets.machine(point)) is None:
             return False
         sent = best.run.inputs if inputs is None else inputs
-        unchecked = unchecked_at(self._space, point, machine, is_reference=self._subject.is_reference)
+        unchecked = unchecked_in(machine, is_reference=self._subject.is_reference)
         with contextlib.suppress(Misfit), self._subject.search_at(machine, unchecked) as search:
             run = search.play(best.run.seed, lambda _: sent, is_fresh=True)
             if run.fault == best.run.fault and run.is_error_in_spec == best.run.is_error_in_spec:

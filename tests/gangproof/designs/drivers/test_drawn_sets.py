@@ -213,11 +213,11 @@ class Counter:
         return {"count": self.count}
 
 
-def test_an_error_in_the_spec_at_an_undeclared_zero_is_not_the_drivers():
+def test_an_error_in_the_spec_at_a_drawn_zero_counts():
     result = fuzz(Counter, counting, draws=8, inputs=400)
-    assert (result.outcome, result.draws.skipped) == ("passed", 1)
-    assert "limit=0" in result.draws.why_skipped
-    assert fuzz(Counter, counting, draws=0, limit=0).outcome == "violated"
+    assert result.outcome == "violated"
+    assert result.failure.is_error_in_spec
+    assert fuzz(Counter, counting, draws=0).outcome == "passed"
 
 
 def test_the_headline_blames_the_spec_for_its_own_error():
