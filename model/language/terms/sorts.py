@@ -19,15 +19,15 @@ from model.language.terms.per_element import LoopState
 from model.language.terms.tracing import OPEN, Kind, record
 
 _MEANT = (
-    "'for a in {0}' is allowed only in a generator inside sum_, count_, all_, any_, min_ or max_, or in a "
-    "for statement of an action"
+    "only your own code in an action or a property can go through {0}, as in 'for a in {0}'. Elsewhere, use a "
+    "generator inside sum_, count_, all_, any_, min_ or max_"
 )
 
 
 class SortMeta(type):
     """Makes a sort class iterable in quantifiers and ``for`` statements."""
 
-    def __iter__[S](cls: type[S]) -> Iterator[S]:  # type: ignore[misc]
+    def __iter__[S](cls: type[S]) -> Iterator[S]:
         frame = sys._getframe(1)
         # list(App), enumerate(App), *App and zip(App, ...) do not come from GET_ITER.
         instructions, i = bytecode.executing(frame)
@@ -35,7 +35,7 @@ class SortMeta(type):
             raise _no_elements(cls, frame)
         return _one_symbol(cls)  # type: ignore[type-var]  # with a bound on S, mypy would refuse sorted(Job)
 
-    def __reversed__[S](cls: type[S]) -> Iterator[S]:  # type: ignore[misc]
+    def __reversed__[S](cls: type[S]) -> Iterator[S]:
         message = f"{cls.__name__} has no elements while the spec is read; write reversed(in_order({cls.__name__}))"
         raise SpecError(message, line_of(sys._getframe(1)))
 

@@ -5,7 +5,7 @@ import collections
 import functools
 import itertools
 import operator
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from types import BuiltinFunctionType, FunctionType, MethodType
 from typing import Any, Final
@@ -27,7 +27,7 @@ from model.language.translation.containers import Container, Dict, List, Set, Vi
 from model.language.translation.flow import demand
 from model.language.translation.items import Item
 from model.language.translation.iteration import Generated, assume, each_item, items_of, unchanged
-from model.language.translation.operators import binary, check_is_certain, unpacked
+from model.language.translation.operators import binary, unpacked
 from model.language.translation.operators import item as item_of
 from model.language.translation.ranges import range_of
 from model.language.translation.reading import refuse
@@ -139,10 +139,10 @@ def _extreme_number(items: list[Item], *, is_greatest: bool) -> Any:
 
 def _next(values: Any, default: Any = UNSET, /) -> Any:
     if not isinstance(values, Generated):
-        if _needs_translation(values):
-            refuse("next() takes a generator expression here, as in next((j for j in Job if waits[j]), None)")
-        check_is_certain()
-        return next(values) if default is UNSET else next(values, default)
+        refuse(  # an iterator from outside would advance while the spec is read, and not with each step
+            "next() takes a generator expression here, as in next((j for j in Job if waits[j]), None); "
+            "for a value per element, use m.constant"
+        )
     items = []
     for item in each_item(values):
         items.append(item)
@@ -202,19 +202,33 @@ def _zip(*iterables: Any, strict: bool = False) -> Generated:
 
 def product(*iterables: Any, repeat: int = 1) -> Generated:
     """``itertools.product``."""
-    rows = contents.numbered([()])
+    rows: list[tuple[Item, ...]] = [()]
     for factor in [List(items_of(iterable)) for iterable in iterables] * repeat:
+        rows = [(*row, item) for row in rows for item in items_of(factor)]
+    return _iterator(List(map(_together, rows)))
+
+
+def _combinations(iterable: Any, r: int) -> Generated:
+    values = List(items_of(iterable))
+    rows: list[tuple[Item, ...]] = [()]
+    for _ in range(r):
         rows = [
-            Item(
-                (*row.value, item.value),
-                (*row.ranks, *item.ranks),
-                both(row.is_present, item.is_present),
-                (*row.symbols, *item.symbols),
-            )
+            (*row, item.where(contents.comes_before(row[-1], item)) if row else item)
             for row in rows
-            for item in items_of(factor)
+            for item in items_of(values)
         ]
-    return _iterator(List(rows))
+    return _iterator(List(map(_together, rows)))
+
+
+def _together(items: Sequence[Item]) -> Item:
+    """Return the item whose value is the tuple of theirs."""
+    ranks = (contents.Rank(0), *(rank for item in items for rank in item.ranks))
+    symbols = tuple(symbol for item in items for symbol in item.symbols)
+    return Item(tuple(item.value for item in items), ranks, both(*(item.is_present for item in items)), symbols)
+
+
+def _chain(*iterables: Any) -> Generated:
+    return _iterator(List(functools.reduce(contents.concatenated, map(items_of, iterables), [])), *iterables)
 
 
 def _map(function: Any, values: Any, /) -> Generated:
@@ -320,6 +334,8 @@ def _replacements() -> dict[Any, Callable[..., Any]]:
     found: dict[Any, Callable[..., Any]] = {
         dict.fromkeys: _from_keys,
         collections.defaultdict: lambda factory: Dict(default_factory=_key(factory)),
+        itertools.chain: _chain,
+        itertools.combinations: _combinations,
         itertools.product: product,
         operator.is_: identical,
         operator.is_not: lambda left, right: negation(identical(left, right)),

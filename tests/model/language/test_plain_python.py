@@ -116,6 +116,11 @@ WITH_A_SEQUENCE = {
             total += 1
         free.next = total
     """,
+    "pairs": """
+        from itertools import chain, combinations
+        for j, k in combinations(chain([a], [j for j in Job if held[j]]), 2):
+            free.next = 2 * free + need[j] - held[k]
+    """,
     "an alias": "one = [a]\nother = one\nif free:\n    other.append(a)\nheld[a] = len(one)",
     "removing from the end": """
         victims = sorted((j for j in Job if held[j]), key=lambda j: -held[j])
