@@ -128,7 +128,7 @@ class YuniKornRemedies(Remedies):
         if services := self._running_in(top)[1]:
             price += f", and {services} of those may never end"
         if limit == services + 1:
-            price += ", so one new service there, such as a Deployment, would block every gang for ever"
+            price += ", so a service there blocks all gangs"
         change = Change(
             f"set maxapplications of queue {top.name}{below} to {limit}", Risk.SCHEDULER, tuple(edits), price=price
         )
