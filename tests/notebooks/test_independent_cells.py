@@ -78,7 +78,7 @@ SESSIONS = [
     ),
     # A declaration fails halfway.
     (
-        [COUNTER, "#!\n@m.action\ndef up():\n    x = held + 1\n    if held < 2: held.next = 1", TICK],
+        [COUNTER, "#!\n@m.action\ndef up():\n    x = held + 1\n    while held < 2: held.next = 1", TICK],
         "m",
         [COUNTER, TICK],
     ),
