@@ -7,6 +7,7 @@ jobs.csv. A command prints that as one line and exits with 2, and a notebook sho
 Every other package of the project may import this one, which therefore imports none of them.
 
     errors, arguments                 the exceptions for bad input, and the checks of common options; begin here
+    diagnostic                        a warning with a code and a place
     files, streams                    whether an output may replace a file, and what may be printed on a terminal
     deadline, interrupts, progress    limit, stop and show long work
     workers, backends                 run it in other processes, or on a Ray or Dask cluster

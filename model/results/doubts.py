@@ -34,7 +34,8 @@ def hidden_deadlocks(warnings: Iterable[str]) -> list[HiddenDeadlock]:
 
 def first_doubt(warnings: Iterable[str]) -> str | None:
     """Return the first warning that could make a green answer wrong."""
-    return next((warning for warning in warnings if not isinstance(warning, Note)), None)
+    doubts = (warning for warning in warnings if getattr(warning, "is_doubt", not isinstance(warning, Note)))
+    return next(doubts, None)
 
 
 def earned(outcome: Outcome, warnings: Iterable[str]) -> Outcome:
