@@ -107,8 +107,10 @@ def _on_overlapping_flavors(now: Prediction) -> list[Application]:
     }
     in_use = {name for workload in settings.workloads for name in offered.get(workload.queue, ())}
     flavors = [flavor for flavor in settings.flavors if flavor.name in in_use and flavor.levels[-1:] == (HOSTNAME,)]
+    if len(flavors) < 2:
+        return []
     overlapping: set[str] = set()
-    for node in now.cluster.nodes if len(flavors) > 1 else ():
+    for node in now.cluster.nodes:
         selecting = [flavor.name for flavor in flavors if node.labels.items() >= set(flavor.node_labels)]
         if len(selecting) > 1:
             overlapping.update(selecting)

@@ -25,7 +25,7 @@ class Groups:
 
     def each(self) -> Iterable[Group | None]:
         """Iterate over the groups. A single group is None."""
-        return Group if self.several else (None,)  # type: ignore[return-value]
+        return Group if self.several else (None,)
 
     def chosen(self) -> Group | None:
         """Choose any group in an action."""
