@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from gangproof.commands.messages import echo
-from gangproof.output.document import Block, Headline
+from gangproof.output.document import Block
 from gangproof.output.text import to_text
 from gangproof.runtime.beginnings import MARKDOWN_MARK
 from gangproof.runtime.files import OutputKind, check_empty_directory, check_outputs, write_text
@@ -74,7 +74,7 @@ def _traced_property(verdict: Checked, shown: str | None, form: str) -> Property
 
 def print_headline(verdict: Checked, shown: str | None, *, verbose: bool) -> None:
     """Print the outcome on standard error, because standard output has the trace alone."""
-    from gangproof.designs.check.headline import headline
+    from gangproof.designs.check.headline import headline_block
 
-    blocks: list[Block] = [Headline(headline(verdict, shown, verbose=verbose)), verdict.manifests_note(shown)]
+    blocks: list[Block] = [headline_block(verdict, shown, verbose=verbose), verdict.manifests_note(shown)]
     echo(to_text(blocks), err=True)

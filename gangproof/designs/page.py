@@ -9,7 +9,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof.output.answer import without_times
 from gangproof.output.document import Block, Widget
 from gangproof.output.html import to_page
 from model.results.display import environment
@@ -29,7 +28,7 @@ def spec_page(title: str, blocks: Iterable[Block], machines: Sequence[Machine]) 
     docs = {action.name: action.doc.partition("\n\n")[0] for machine in machines for action in machine.actions}
     shown: list[Block] = []
     traces: list[Trace] = []
-    for block in without_times(blocks):
+    for block in blocks:
         if isinstance(block, TraceRun):
             player = Widget(functools.partial(_player, block.trace, docs, is_first=not traces))
             shown.append(replace(block, blocks=[*block.blocks, player]))

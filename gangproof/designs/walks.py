@@ -11,7 +11,7 @@ from gangproof.designs.check.coverage import never_taken
 from gangproof.designs.check.exploring import explained
 from gangproof.designs.specs import Spec, machine, takes_parameters
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Headline, Lines, Status, Table
+from gangproof.output.document import Block, Duration, Headline, Lines, Status, Table, Timed
 from gangproof.output.text import counted
 from gangproof.runtime import progress as progress_bar
 from gangproof.runtime.arguments import fields_of
@@ -35,9 +35,7 @@ class Walked(Answer, Simulation):
 
     def document(self, *, shown: str | None = None) -> Iterator[Block]:
         """Yield the verdict, the trace of ``shown`` or of the violation, the properties, and the coverage."""
-        yield Lines(
-            [heading(self.spec, changed(self.parameters, self.defaults), self.about), Headline(_headline(self))]
-        )
+        yield Lines([heading(self.spec, changed(self.parameters, self.defaults), self.about), _headline(self)])
         told = self[shown] if shown else self.leading_violation
         if told is not None:
             yield Lines(claim_sentences(told))
@@ -58,7 +56,7 @@ def _verdict(kind: str, outcome: Outcome) -> str:
     return outcome.value
 
 
-def _headline(answer: Simulation) -> str:
+def _headline(answer: Simulation) -> Timed:
     """Return the verdict, and how far the walks went."""
     seen = answer.seen
     violation = answer.leading_violation
@@ -67,11 +65,11 @@ def _headline(answer: Simulation) -> str:
         verdict = f"VIOLATED: {violation.name}, seen in {counted(seen.walks, 'walk')}"
     why = f" ({answer.stopped}, {answer.walks:,} were requested)" if answer.stopped else ""
     states = f"{seen.distinct_states:,} distinct states" if seen.exact else f"about {seen.distinct_states:,} states"
-    return (
+    text = (
         f"{verdict}{why}, seed {answer.seed}. {seen.steps:,} steps, the longest walk {seen.depth:,}, {states}, "
-        f"{counted(seen.dead_ends, 'walk')} ended within the limit of steps "
-        f"({seen.seconds:.2f} s, compiled in {seen.compile_seconds:.2f} s)."
+        f"{counted(seen.dead_ends, 'walk')} ended within the limit of steps"
     )
+    return Timed(Headline(text), Duration(seen.seconds, remarks=[f"compiled in {seen.compile_seconds:.2f} s"]), ".")
 
 
 @takes_parameters

@@ -22,10 +22,9 @@ stream. So the functions after the class put everything into one document, in th
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from gangproof.output.document import Block, Headline, Lines, Medium, edited
 from gangproof.output.json_views import plain
@@ -33,9 +32,6 @@ from gangproof.output.notices import alarm_of, slips_of, unsaid
 from gangproof.output.owners import owner_names
 from gangproof.output.short_repr import short_repr
 from gangproof.output.text import to_text
-
-_TIME: Final = re.compile(r"\s\([^()]*\d\.\d+\ss\b[^()]*\)")
-"""A run time with its parentheses, as in " (0.21 s)"."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,7 +108,7 @@ def as_markdown(result: Answer, **options: Any) -> str:
     """Return the document with its warnings as Markdown."""
     from gangproof.output.markdown import to_markdown
 
-    return to_markdown(without_times(with_notices(result, **options))) + "\n"
+    return to_markdown(with_notices(result, **options)) + "\n"
 
 
 def without_notices(result: Answer, **options: Any) -> list[Block]:
@@ -137,7 +133,7 @@ def with_notices(result: Answer, **options: Any) -> list[Block]:
 
 def as_view(result: Answer) -> list[Block]:
     """Return what a notebook or a page shows."""
-    return without_times(with_notices(result, **result.notebook_options))
+    return with_notices(result, **result.notebook_options)
 
 
 def first_that_fits(result: Answer, documents: Iterable[Iterable[Block]], lines: int) -> list[Block]:
@@ -146,11 +142,6 @@ def first_that_fits(result: Answer, documents: Iterable[Iterable[Block]], lines:
         if to_text(_with_owners(result, blocks)).count("\n") < lines:
             break
     return blocks
-
-
-def without_times(blocks: Iterable[Block]) -> list[Block]:
-    """Remove the run times, so that a stored notebook or page is the same for the same answer."""
-    return list(edited(blocks, lambda text: _TIME.sub("", text)))
 
 
 def _warnings(texts: Iterable[str]) -> Lines:

@@ -53,6 +53,40 @@ class Headline:
 
 
 @dataclass(frozen=True, slots=True)
+class Duration:
+    """How long a command took, as in ``(cp-sat, 0.21 s)`` or ``(0.21 s, compiled in 0.04 s)``."""
+
+    seconds: float
+    _: KW_ONLY
+    method: str = ""
+    remarks: Sequence[str] = ()
+    """Other measurements, which also differ from run to run."""
+
+    def __str__(self) -> str:
+        parts = [self.method, f"{self.seconds:.2f} s", *self.remarks]
+        return f"({', '.join(filter(None, parts))})"
+
+
+@dataclass(frozen=True, slots=True)
+class Timed:
+    """A headline or a paragraph, then its ``duration``, and then ``end``.
+
+    Only a terminal shows the duration, so that a stored notebook, page or comment is the same for the same answer.
+    """
+
+    opening: Headline | str
+    duration: Duration
+    end: str = ""
+
+    def block(self, *, has_duration: bool) -> Headline | str:
+        """Return the whole headline or paragraph."""
+        rest = f" {self.duration}{self.end}" if has_duration else self.end
+        if isinstance(self.opening, Headline):
+            return replace(self.opening, text=self.opening.text + rest)
+        return self.opening + rest
+
+
+@dataclass(frozen=True, slots=True)
 class Heading:
     """The title of the blocks that follow."""
 
@@ -240,6 +274,7 @@ class Patch:
 type Block = (
     str
     | Headline
+    | Timed
     | Heading
     | Labelled
     | Code
@@ -272,6 +307,10 @@ def _edited(block: Block, edit: Callable[[str], str]) -> Block:
             return edit(block)
         case Headline(text) | Heading(text) | Labelled(_, text):
             return replace(block, text=edit(text))
+        case Timed(str(text)):
+            return replace(block, opening=edit(text))
+        case Timed(Headline(text, status)):
+            return replace(block, opening=Headline(edit(text), status))
         case Table(_, rows):
             cells = [[cell if isinstance(cell, Status) else edit(str(cell)) for cell in row] for row in rows]
             return replace(block, rows=cells)

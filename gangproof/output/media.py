@@ -13,15 +13,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from gangproof.output.document import Block, Hint, Medium, Only, with_inner_blocks
+from gangproof.output.document import Block, Hint, Medium, Only, Timed, with_inner_blocks
 
 
 def suited(blocks: Iterable[Block], medium: Medium) -> Iterator[Block]:
-    """Yield the blocks as ``medium`` shows them, without any `Hint` or `Only`."""
+    """Yield the blocks as ``medium`` shows them, without any `Hint`, `Only` or `Timed`."""
     for block in blocks:
         match block:
             case Hint():
                 yield _sentence(block, medium)
+            case Timed():
+                yield block.block(has_duration=medium is Medium.TERMINAL)
             case Only(media, inner):
                 if medium in media:
                     yield from suited(inner, medium)

@@ -31,9 +31,9 @@ from gangproof.designs.blocks import (
 )
 from gangproof.designs.check.costs import cost_blocks
 from gangproof.designs.check.coverage import vacuity_blocks
-from gangproof.designs.check.headline import headline
+from gangproof.designs.check.headline import headline_block
 from gangproof.designs.check.properties import others_in_brief, property_tables
-from gangproof.output.document import Block, Code, Headline, Hint, Lines, Section, Table
+from gangproof.output.document import Block, Code, Hint, Lines, Section, Table
 from model.results.headline import draws_statistics, told_violation
 from model.results.leading import traced_violations
 from model.results.trace_blocks import run_of
@@ -107,7 +107,7 @@ def _opening(verdict: Verdict, told: PropertyVerdict | None, shown: str | None, 
     """Yield the spec's name, the headline, a table of its scopes, and what the ``told`` property expects."""
     parameters = verdict.parameters if verbose else verdict.changed_parameters
     name = heading(verdict.spec, parameters, verdict.background.about)
-    outcome = Headline(headline(verdict, shown, verbose=verbose))
+    outcome = headline_block(verdict, shown, verbose=verbose)
     has_table = bool(verdict.scopes) and not verdict.has_chosen_sets
     is_in_headline = told is not None and told == told_violation(verdict, shown)
     expected = []

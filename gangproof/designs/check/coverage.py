@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from gangproof.output.document import Block, Bullets, Heading, Lines, Table
+from gangproof.output.document import Block, Bullets, Duration, Heading, Lines, Table, Timed
 from gangproof.output.text import counted
 from model.results.coverage import Blocked, Conjunct, Taken, Unseen
 from model.results.vacuity import Vacuity
@@ -63,7 +63,7 @@ def _condition(conjunct: Conjunct) -> str:
 
 def vacuity_blocks(vacuity: Vacuity) -> Iterator[Block]:
     """Yield the mutant that violates each property, the vacuous properties, and the equivalent mutants."""
-    yield f"{vacuity.tried:,} of {vacuity.mutants:,} mutants tried ({vacuity.seconds:.2f} s)."
+    yield Timed(f"{vacuity.tried:,} of {vacuity.mutants:,} mutants tried", Duration(vacuity.seconds), ".")
     yield Table(("property", "violated by"), [(broken.property, broken.mutant) for broken in vacuity.broken])
     accepted = [name for name in vacuity.unbroken if name in vacuity.accepted]
     for title, names in (

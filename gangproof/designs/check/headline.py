@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from gangproof.output.document import Duration, Headline, Timed
 from gangproof.output.text import counted
 from model.results.headline import finding_text, told_violation
 from model.results.verdict import Verdict
@@ -19,7 +20,14 @@ _STATES_FOR_BYTES: Final = 10_000
 """With fewer states the hash table is mostly empty, so bytes per state are misleading."""
 
 
-def headline(verdict: Verdict, shown: str | None = None, *, verbose: bool = False) -> str:
+def headline(verdict: Verdict) -> str:
+    """Return `headline_block` as one line, for a test report."""
+    block = headline_block(verdict)
+    whole = block.block(has_duration=True) if isinstance(block, Timed) else block
+    return whole.text if isinstance(whole, Headline) else whole
+
+
+def headline_block(verdict: Verdict, shown: str | None = None, *, verbose: bool = False) -> Headline | Timed:
     """Return the outcome with its reason, which is about the property ``shown`` if that is violated.
 
     Without a violation, the number of states and the time follow. ``verbose`` always adds all statistics.
@@ -27,16 +35,18 @@ def headline(verdict: Verdict, shown: str | None = None, *, verbose: bool = Fals
     coverage = verdict.coverage
     finding = f"{verdict.outcome.name}: {finding_text(verdict, shown)}"
     if told_violation(verdict) is not None and not verbose:
-        return f"{finding}."
+        return Headline(f"{finding}.")
+    total = Duration(coverage.seconds + coverage.compile_seconds)
     if verdict.has_chosen_sets:  # the reason has counted the sets of the draws or ranges, in place of states
-        return f"{finding} ({coverage.seconds + coverage.compile_seconds:.2f} s)."
+        return Timed(Headline(finding), total, ".")
     up_to = f" up to symmetry of {coverage.symmetry}" if coverage.symmetry else ""
     in_scopes = f" in {counted(len(verdict.scopes), 'scope')}" if verdict.scopes else ""
     if not verbose:
-        seconds = coverage.seconds + coverage.compile_seconds
-        return f"{finding}. {counted(coverage.distinct_states, 'state')}{up_to}{in_scopes} ({seconds:.2f} s)."
+        states = counted(coverage.distinct_states, "state")
+        return Timed(Headline(f"{finding}. {states}{up_to}{in_scopes}"), total, ".")
+    states = counted(coverage.distinct_states, "distinct state")
     extent = in_scopes or f", {counted(coverage.transitions, 'transition')}, depth {coverage.depth}"
-    cost = f"{coverage.seconds:.2f} s, compiled in {coverage.compile_seconds:.2f} s"
+    remarks = [f"compiled in {coverage.compile_seconds:.2f} s"]
     if coverage.distinct_states >= _STATES_FOR_BYTES:
-        cost += f", {coverage.bytes_per_state:.0f} bytes per state"
-    return f"{finding}. {counted(coverage.distinct_states, 'distinct state')}{up_to}{extent} ({cost})."
+        remarks.append(f"{coverage.bytes_per_state:.0f} bytes per state")
+    return Timed(Headline(f"{finding}. {states}{up_to}{extent}"), Duration(coverage.seconds, remarks=remarks), ".")

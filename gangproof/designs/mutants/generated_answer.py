@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from gangproof.designs.blocks import heading, warning_lines
-from gangproof.output.document import Block, Facts, Headline, Lines, Section, Table
+from gangproof.output.document import Block, Duration, Facts, Headline, Lines, Section, Table, Timed
 from gangproof.output.text import counted
 from model.language import Location
 from model.mutants.result import JudgedMutant, MutantFate
@@ -27,7 +27,7 @@ FATES: Final = {
 
 def report_blocks(report: MutationReport) -> Iterator[Block]:
     """Yield the number of each fate, the survivors with their runs, and the untested guards."""
-    yield Lines([heading(report.spec, report.parameters, report.about), Headline(summary(report))])
+    yield Lines([heading(report.spec, report.parameters, report.about), _headline(report)])
     yield Table(("mutants", "fate"), [(f"{len(report.with_fate(fate)):,}", words) for fate, words in FATES.items()])
     yield from remarks(report)
     for number, survivor in enumerate(report.survivors, 1):
@@ -37,14 +37,14 @@ def report_blocks(report: MutationReport) -> Iterator[Block]:
     yield warning_lines(report.warnings)
 
 
-def summary(report: MutationReport) -> str:
+def _headline(report: MutationReport) -> Timed:
     """Return the first sentence of the answer."""
     total = counted(len(report.mutants), "generated mutant")
     undecided = len(report.with_fate(MutantFate.UNDECIDED))
     verb = "survives" if len(report.survivors) == 1 else "survive"
     rest = f", and {undecided:,} {'is' if undecided == 1 else 'are'} undecided" if undecided else ""
     scopes = f" in {counted(len(report.scopes), 'scope')}" if report.scopes else ""
-    return f"{len(report.survivors):,} of {total} {verb}{scopes}{rest} ({report.seconds:.2f} s)."
+    return Timed(Headline(f"{len(report.survivors):,} of {total} {verb}{scopes}{rest}"), Duration(report.seconds), ".")
 
 
 def remarks(report: MutationReport) -> list[str]:

@@ -29,7 +29,19 @@ from gangproof.designs.prove.proof_text import (
     one_size_text,
     unbounded_text,
 )
-from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Medium, Only, Section
+from gangproof.output.document import (
+    Block,
+    Code,
+    Details,
+    Duration,
+    Headline,
+    Hint,
+    Lines,
+    Medium,
+    Only,
+    Section,
+    Timed,
+)
 from model.results.claimed import Claimed
 from model.results.covered import in_sets
 from model.results.main_properties import MAX_LISTED, provable
@@ -51,7 +63,7 @@ def proof_blocks(result: Proved, *, verbose: bool) -> Iterator[Block]:
         verdict += f" for the slice of {family.full.name}"
     opening: list[Block] = [
         heading(result.spec, changed(result.parameters, result.defaults), result.about),
-        Headline(f"{verdict}: {finding_text(result)} ({result.seconds:.2f} s)."),
+        Timed(Headline(f"{verdict}: {finding_text(result)}"), Duration(result.seconds), "."),
     ]
     yield Lines([*opening, *(claim_sentences(violated, is_in_headline=True) if violated else ())])
     if violated is not None:

@@ -19,8 +19,10 @@ from gangproof.designs.blocks import (
 from gangproof.output import answer as output
 from gangproof.output.document import (
     Block,
+    Duration,
     Headline,
     Lines,
+    Timed,
 )
 from gangproof.output.text import counted
 from model.language.terms.properties import IN_RANGE
@@ -44,7 +46,7 @@ class Verified(output.Answer, Checked):
 
     def document(self) -> Iterator[Block]:
         """Yield the verdict, and the properties that the certificate proves."""
-        yield Headline(f"{_headline(self)} ({self.seconds:.2f} s).")
+        yield Timed(Headline(_headline(self)), Duration(self.seconds), ".")
         if self.answer is Answer.VERIFIED:
             yield from (Lines([sentences]) for sentences in _conclusions(self))
         yield spec_line(self.certified.spec, self.about)

@@ -7,7 +7,7 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from gangproof.output.document import Block, Headline, Hint, Lines, Table
+from gangproof.output.document import Block, Duration, Headline, Hint, Lines, Table, Timed
 from gangproof.output.text import counted, percent
 from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
 from reference.cluster import MEMORY, VCORE, Caveat
@@ -117,7 +117,7 @@ def best_launches_summary(result: Placed, launches: Launches) -> Iterator[Block]
         lines.append(f"Cost: {_number(launches.cost)}")
     if unproved := [phase.name for phase in result.phases if not phase.proven]:
         lines.append(f"Not proved to be the best in: {', '.join(unproved)}")
-    yield Lines([Headline(f"{status}: {admitted} ({result.method}, {result.seconds:.2f} s)"), *lines])
+    yield Lines([Timed(Headline(f"{status}: {admitted}"), Duration(result.seconds, method=result.method)), *lines])
     yield _resource_table({"": launches})
 
 

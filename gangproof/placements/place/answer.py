@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Details, Headline, Lines, Table
+from gangproof.output.document import Block, Details, Duration, Headline, Lines, Table, Timed
 from gangproof.output.json_views import At, View, each
 from gangproof.output.text import percent
 from gangproof.placements.json import MOVE, PHASE, SNAPSHOT, SOLUTION, SnapshotSummary, owned_pending, summarise
@@ -32,7 +32,9 @@ if TYPE_CHECKING:
 def place_document(result: Placed) -> Iterator[Block]:
     """Yield the status and the bounds, or for Ray the new nodes, and then the placement."""
     if result.launches is None:
-        yield Lines([Headline(_headline(result)), *_objectives(result)])
+        yield Lines(
+            [Timed(Headline(_headline(result)), Duration(result.seconds, method=result.method)), *_objectives(result)]
+        )
     else:
         yield from best_launches_summary(result, result.launches)
     yield node_figure(result.cluster, {"the solver": result.placement}, result.snapshot)
@@ -61,8 +63,7 @@ def _headline(result: Placed) -> str:
     return (
         f"{opening} {started} "
         f"(gap {percent(result.gap)}), {nodes} {plural('node', nodes)}{least}; "
-        f"{len(result.placement.admitted)} of {gangs} gangs admitted "
-        f"({result.method}, {result.seconds:.2f} s)"
+        f"{len(result.placement.admitted)} of {gangs} gangs admitted"
     )
 
 

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Headline, Lines, Table
+from gangproof.output.document import Block, Duration, Headline, Lines, Table, Timed
 from gangproof.output.json_views import At, View
 from gangproof.output.text import counted
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owned_pending, summarise
@@ -55,7 +55,7 @@ def _headline(result: Scheduled, edition: object) -> Iterator[Block]:
     else:
         summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
     opening = UNKNOWN_OPENING if result.is_unknown else ""
-    yield Headline(f"{opening}{policy}: {summary} ({result.seconds:.2f} s)")
+    yield Timed(Headline(f"{opening}{policy}: {summary}"), Duration(result.seconds))
     if result.doubts:
         gangs = list(result.doubts)
         cause = result.doubts[gangs[0]]

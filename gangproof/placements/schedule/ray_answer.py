@@ -9,7 +9,7 @@ from typing import Final, Literal
 
 from gangproof.analysis.profiles.releases import Release
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Headline, Hint, Table
+from gangproof.output.document import Block, Duration, Headline, Hint, Table, Timed
 from gangproof.output.rows import Row
 from gangproof.placements.wording.placement import UNKNOWN_OPENING, caveat_list, release_line, validation_line
 from reference.cluster import Caveat
@@ -88,7 +88,7 @@ class Autoscaled(Answer):
         launched = sum(reply.to_launch.values())
         opening = UNKNOWN_OPENING if self.is_unknown else ""
         decision = f"{launched} to launch, {len(reply.to_terminate)} to terminate"
-        yield Headline(f"{opening}ray: {decision} ({self.seconds:.2f} s)")
+        yield Timed(Headline(f"{opening}ray: {decision}"), Duration(self.seconds))
         yield Table(("node", "type", "demand"), _node_rows(reply), may_be_cut=True)
         if any(node.status is NodeStatus.TO_LAUNCH and any(node.scheduled) for node in reply.nodes):
             yield _CHOICE

@@ -7,7 +7,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from gangproof.inputs.about import DESIGN_POLICY
-from gangproof.output.document import Block, Figure, Headline, Hint, Lines, Table
+from gangproof.output.document import Block, Duration, Figure, Headline, Hint, Lines, Table, Timed
 from gangproof.output.text import counted, percent
 from gangproof.placements.wording.placement import (
     caveat_list,
@@ -60,7 +60,7 @@ def _outcome(result: Simulated) -> Iterator[Block]:
     policy = " ".join([run.policy, *map("=".join, result.options.items())])
     head = (
         f"{policy}: {m.admitted:,} of {m.submitted:,} gangs admitted, {m.finished:,} finished, on {nodes}, "
-        f"seed {result.seed} ({result.seconds:.2f} s)"
+        f"seed {result.seed}"
     )
     others = [
         f"{getattr(m, name):,} {name}" for name in ("failed", "rejected", "killed", "waiting") if getattr(m, name)
@@ -71,7 +71,7 @@ def _outcome(result: Simulated) -> Iterator[Block]:
         others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
     if result.skipped_rows:
         others.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
-    yield Headline(unknown_text(result.doubts) + head)
+    yield Timed(Headline(unknown_text(result.doubts) + head), Duration(result.seconds))
     yield ", ".join(others)
     if m.killed:
         yield from _killed(result)

@@ -7,10 +7,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 from markdown_it import MarkdownIt
 
+from gangproof.output.answer import Answer
 from gangproof.output.document import (
     Bullets,
     Code,
     Details,
+    Duration,
     Figure,
     Heading,
     Headline,
@@ -20,6 +22,7 @@ from gangproof.output.document import (
     Only,
     Section,
     Table,
+    Timed,
 )
 from gangproof.output.html import to_html, to_page
 from gangproof.output.markdown import to_markdown
@@ -110,3 +113,17 @@ def test_a_page_has_every_row_of_a_long_table():
     page = to_page("title", blocks)
     assert all(page.count(node) == 1 for node in nodes)
     assert nodes[-1] not in to_html(blocks)
+
+
+def test_only_a_terminal_shows_a_duration_and_text_that_looks_like_one_stays() -> None:
+    claim = "At most two slots are held (except in the 0.5 s of a handover)"
+
+    class Checked(Answer):
+        def document(self):
+            return [Timed(Headline("HOLDS: 9 states"), Duration(1.234), "."), claim]
+
+    result = Checked()
+    assert "9 states (1.23 s)." in str(result)
+    for stored in (result.markdown(), *result._repr_mimebundle_().values(), to_page("", result.document())):
+        assert "9 states." in stored
+        assert claim in stored

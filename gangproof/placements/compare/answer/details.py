@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.document import Block, Bullets, Code, Details, Lines, Section, Table
+from gangproof.output.document import Block, Bullets, Code, Details, Duration, Lines, Section, Table, Timed
 from gangproof.output.text import counted
 from gangproof.placements.compare.answer.gap import bound_text, objectives_text
 from gangproof.placements.compare.answer.losses import loss_lines
@@ -137,7 +137,7 @@ def _unplaceable_table(report: ComparisonReport) -> Table:
     return Table(["does not fit even alone", "cause"], rows, may_be_cut=True)
 
 
-def _solver_sentences(report: ComparisonReport, *, is_view: bool) -> Iterator[str]:
+def _solver_sentences(report: ComparisonReport, *, is_view: bool) -> Iterator[Block]:
     """Yield how each policy stands against the bound, and what the solver has proved."""
     with_times = not is_view
     comparison = report.comparison
@@ -145,10 +145,9 @@ def _solver_sentences(report: ComparisonReport, *, is_view: bool) -> Iterator[st
         yield bound_text(result) + f" It ran for {result.seconds:.2f} s." * with_times
     for name, _, best in optima(report):
         text = f"The solver's status for the row '{name}' is {best.status.value}"
-        text += f" ({best.seconds:.2f} s)" * with_times
-        if unproved := [phase_noun(phase.name) for phase in best.phases if not phase.proven]:
-            text += f": everything but {series(unproved)} is proved" * (len(unproved) < len(best.phases))
-        yield f"{text}."
+        unproved = [phase_noun(phase.name) for phase in best.phases if not phase.proven]
+        end = f": everything but {series(unproved)} is proved." if 0 < len(unproved) < len(best.phases) else "."
+        yield text + end if is_view else Timed(text, Duration(best.seconds), end)
     if any(result.placement.evictions for result in comparison.policies):
         yield "Each policy is measured against the best placement with the same evictions."
     for plan in (result.stranding.plan for result in comparison.policies if result.stranding):
