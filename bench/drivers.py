@@ -9,7 +9,7 @@ from pathlib import Path
 import gangproof
 from gangproof.designs.drivers.connecting import connect
 from gangproof.runtime.user_files import neighbours_in
-from model.driving.runs import Run
+from model.driving.runs import DriverRun
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine, Sort, require
 
@@ -94,10 +94,10 @@ def histories(machine, base, seed, is_uniform):
         gangproof.fuzz_driver(machine, Recorded, inputs=INPUTS, seed=seed)
         return runs
     driver, draw = connect(Recorded, machine.parameters, {}), random.Random(seed)
-    run = Run(words := Vocabulary(machine, "", driver.start(0), ()), driver, 0)
+    run = DriverRun(words := Vocabulary(machine, "", driver.start(0), ()), driver, 0)
     for _ in range(INPUTS):
         if not run.offers or len(run.exchanges) == 100:
-            run = Run(words, driver, 0)
+            run = DriverRun(words, driver, 0)
         run.send(draw.choice(run.offers))
     return runs
 

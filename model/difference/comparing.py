@@ -12,13 +12,13 @@ from dataclasses import replace
 from model.difference.costs import figures_of
 from model.difference.declarations import edits_between, redefined_properties
 from model.difference.evidence import NO_EFFECT, SLIP, Edited, Effect, Inclusion, MostCalls
-from model.difference.inclusion import MAX_PAIRS, Runs
+from model.difference.inclusion import MAX_PAIRS, RunComparison
 from model.difference.observing import Observer, RefinementMapping, observer
 from model.difference.property_change import Change, Failures, PropertyChange, Trend
 from model.difference.restating import former, with_old_statements
 from model.difference.result import Difference
 from model.difference.same_values import Restatement, is_same_scope, restatement_of
-from model.difference.sides import Check
+from model.difference.sides import CheckLimits
 from model.difference.trends import Trends
 from model.explain.evidence import with_evidence
 from model.explain.scenes import illustrated
@@ -145,10 +145,10 @@ class _Comparison:
     """Compares the state graphs. A limit makes each answer unknown that it has cut short."""
 
     def __init__(
-        self, old: Exploration, new: Exploration, observed: Observer, check: Check, max_states: int | None
+        self, old: Exploration, new: Exploration, observed: Observer, check: CheckLimits, max_states: int | None
     ) -> None:
         self._explored = old, new
-        self._runs = Runs(old, new, observed, check)
+        self._runs = RunComparison(old, new, observed, check)
         self._trends = Trends(self._runs, check, max_states)
         self._budget = old.search.budget or new.search.budget
 

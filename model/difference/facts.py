@@ -14,7 +14,7 @@ from model.results.merging import bare_outcome
 from model.results.verdict import Outcome, PropertyVerdict
 
 
-class Kind(enum.Enum):
+class FactKind(enum.Enum):
     """The kinds of fact. Each value is the word for it in JSON."""
 
     # Who accepts the set. All kinds after the next group are only for sets that both specs accept.
@@ -83,7 +83,7 @@ class Kind(enum.Enum):
 class Fact(NamedTuple):
     """``subject`` is the property or action that it is about, if any."""
 
-    kind: Kind
+    kind: FactKind
     subject: Hashable = ""
 
     @property
@@ -92,97 +92,97 @@ class Fact(NamedTuple):
         return cast("tuple[str, MostCalls]", self.subject)
 
 
-HIDDEN_DEADLOCK: Final = Fact(Kind.HINT, "hidden deadlock")
+HIDDEN_DEADLOCK: Final = Fact(FactKind.HINT, "hidden deadlock")
 """Steps of the new spec that go on for ever may hide a deadlock. The plain diff of such a set has the warning."""
-FAULT_OF: Final = {Kind.ONLY_OLD: Kind.FAULT_IN_DROPPED_SET, Kind.ONLY_NEW: Kind.FAULT_IN_ADDED_SET}
+FAULT_OF: Final = {FactKind.ONLY_OLD: FactKind.FAULT_IN_DROPPED_SET, FactKind.ONLY_NEW: FactKind.FAULT_IN_ADDED_SET}
 """The kind for a violation in a set that only one spec accepts."""
-_OF_TREND: Final = {Trend.WORSE: Kind.WORSE, Trend.UNKNOWN: Kind.PERHAPS_WORSE, Trend.BETTER: Kind.BETTER}
+_OF_TREND: Final = {Trend.WORSE: FactKind.WORSE, Trend.UNKNOWN: FactKind.PERHAPS_WORSE, Trend.BETTER: FactKind.BETTER}
 
 
 def facts_of(found: Difference) -> Iterator[Fact]:
     """Yield the facts of a plain diff."""
-    yield Fact(Kind.BOTH)
+    yield Fact(FactKind.BOTH)
     for change in found.properties:
         for kind in (*_of_verdicts(change), *_of_statements(change), *_of_outcome(change)):
             yield Fact(kind, change.name)
     yield from _of_runs(found)
     if not found.effect.is_none:
-        yield Fact(Kind.EFFECT)
+        yield Fact(FactKind.EFFECT)
     if found.most_calls:
-        yield Fact(Kind.COSTED)
-    yield from (Fact(Kind.CALLS, cost) for cost in found.costs)
-    yield from (Fact(Kind.TOTAL, cost) for cost in found.totals.items())
+        yield Fact(FactKind.COSTED)
+    yield from (Fact(FactKind.CALLS, cost) for cost in found.costs)
+    yield from (Fact(FactKind.TOTAL, cost) for cost in found.totals.items())
 
 
-def facts_of_one_spec(only: Kind, found: Difference) -> Iterator[Fact]:
+def facts_of_one_spec(only: FactKind, found: Difference) -> Iterator[Fact]:
     """Yield the facts of a set that ``only`` one spec accepts, which was compared with itself."""
     yield Fact(only)
     for name in found.still_violated:
         yield from (Fact(FAULT_OF[only]), Fact(FAULT_OF[only], name))
 
 
-def _of_verdicts(change: PropertyChange) -> Iterator[Kind]:
+def _of_verdicts(change: PropertyChange) -> Iterator[FactKind]:
     old, new = (None if result is None else bare_outcome(result) for result in (change.old, change.new))
     if new is Outcome.HOLDS or new is Outcome.VACUOUS:
-        yield Kind(new.value)
+        yield FactKind(new.value)
     became_vacuous = old in (Outcome.HOLDS, Outcome.VIOLATED) and _is_untested(change.new)
     if became_vacuous:
-        yield Kind.BECAME_VACUOUS
+        yield FactKind.BECAME_VACUOUS
     if Outcome.UNKNOWN in (old, new):
-        yield Kind.UNKNOWN
+        yield FactKind.UNKNOWN
     elif old is Outcome.VIOLATED and new is Outcome.VIOLATED:
-        yield Kind.STILL
+        yield FactKind.STILL
         if change.trend in _OF_TREND:
             yield _OF_TREND[change.trend]
     elif new is Outcome.VIOLATED:
-        yield Kind.ADDED if old is None else Kind.BROKE
+        yield FactKind.ADDED if old is None else FactKind.BROKE
     elif old is Outcome.VIOLATED:
-        yield Kind.REMOVED if new is None else Kind.HEALED
+        yield FactKind.REMOVED if new is None else FactKind.HEALED
         if became_vacuous:
-            yield Kind.EMPTIED
+            yield FactKind.EMPTIED
         if became_vacuous or change.has_lost_a_trigger:
-            yield Kind.HOLLOW
+            yield FactKind.HOLLOW
 
 
 def _is_untested(result: PropertyVerdict | None) -> bool:
     return result is not None and result.outcome is Outcome.VACUOUS and result.kind != PropertyKind.FINITELY_OFTEN.value
 
 
-def _of_statements(change: PropertyChange) -> Iterator[Kind]:
+def _of_statements(change: PropertyChange) -> Iterator[FactKind]:
     own_statement = change.as_stated
     if own_statement is not None and own_statement.outcome is Outcome.VIOLATED:
-        yield Kind.VIOLATED_AS_STATED
+        yield FactKind.VIOLATED_AS_STATED
     elif change.old_statement is not None and change.old_statement.outcome is Outcome.VIOLATED:
-        yield Kind.ONLY_AS_RESTATED
+        yield FactKind.ONLY_AS_RESTATED
     if change.is_redefined:
-        yield Kind.REDEFINED
+        yield FactKind.REDEFINED
         if change.old_statement is None:
-            yield Kind.UNCHECKED
+            yield FactKind.UNCHECKED
 
 
-def _of_outcome(change: PropertyChange) -> Iterator[Kind]:
+def _of_outcome(change: PropertyChange) -> Iterator[FactKind]:
     if change.counts_as is Outcome.UNKNOWN and change.trend is None:
-        yield Kind.UNDECIDED
+        yield FactKind.UNDECIDED
     elif change.counts_as is Outcome.VACUOUS:
-        yield Kind.UNTESTED
+        yield FactKind.UNTESTED
         # A set that excuses a goal leaves it out, and another set may reach it.
         is_excused_goal = change.new is None and change.latest.kind == PropertyKind.SOMETIMES.value
         if change.is_lost and not is_excused_goal:
-            yield Kind.LOST
+            yield FactKind.LOST
 
 
 def _of_runs(found: Difference) -> Iterator[Fact]:
     loses_run = found.only_old is not None and found.only_old.trace is not None
     gains_run = found.only_new.trace is not None
     if loses_run:
-        yield Fact(Kind.OLD_RUN)
+        yield Fact(FactKind.OLD_RUN)
     if gains_run:
-        yield Fact(Kind.NEW_RUN)
+        yield Fact(FactKind.NEW_RUN)
     if any(change.old is not None and change.old.outcome is Outcome.VIOLATED for change in found.properties):
         return
-    yield Fact(Kind.SOUND)
+    yield Fact(FactKind.SOUND)
     if loses_run:
-        yield Fact(Kind.LOSES_RUN)
+        yield Fact(FactKind.LOSES_RUN)
     if gains_run:
-        yield Fact(Kind.GAINS_RUN)
-    yield from (Fact(Kind.LOSES_ACTION, name) for name in found.old.coverage.fired - found.new.coverage.fired)
+        yield Fact(FactKind.GAINS_RUN)
+    yield from (Fact(FactKind.LOSES_ACTION, name) for name in found.old.coverage.fired - found.new.coverage.fired)

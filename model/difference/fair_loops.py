@@ -8,8 +8,8 @@ from typing import Final
 import numpy as np
 
 from model.difference.graphs import Mask, graph_of, leaving, mask_of
+from model.difference.product import ProductGraph
 from model.difference.sides import SILENT
-from model.difference.together import Together
 from model.explore.liveness.fair import FairParts, demanded_of, fair_states
 from model.explore.liveness.liveness import FailingRuns
 from model.explore.liveness.recurrence import Recurrence
@@ -25,7 +25,7 @@ class FairLoops:
     An edge that a loop may not take still enables its action, so it is kept, and leads to an extra node.
     """
 
-    def __init__(self, together: Together, runs: FailingRuns, inside: Mask, avoided: Numbers = _NO_EDGES) -> None:
+    def __init__(self, together: ProductGraph, runs: FailingRuns, inside: Mask, avoided: Numbers = _NO_EDGES) -> None:
         self._runs: Final = runs
         self._budget: Final = together.budget
         self._numbers: Final = np.flatnonzero(inside & (runs.fair[together.states] != 0))
@@ -70,7 +70,7 @@ class FollowerSteps:
     It must be in a single state at each of their nodes.
     """
 
-    def __init__(self, together: Together, loops: FairLoops) -> None:
+    def __init__(self, together: ProductGraph, loops: FairLoops) -> None:
         self._count: Final = together.count
         self.edges, self.sources = loops.edges()
         side, graph = together.follower.side, together.graph

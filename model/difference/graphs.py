@@ -17,21 +17,21 @@ type Mask = NDArray[np.bool_]
 
 
 @dataclass(frozen=True, slots=True)
-class Path:
+class GraphPath:
     """It leads from the node ``start`` along the ``edges`` to the node ``end``."""
 
     start: int
     edges: tuple[int, ...]
     end: int
 
-    def with_edge(self, graph: Graph, edge: int) -> Path:
+    def with_edge(self, graph: Graph, edge: int) -> GraphPath:
         """Return the path with one more edge."""
-        return Path(self.start, (*self.edges, edge), int(graph.targets[edge]))
+        return GraphPath(self.start, (*self.edges, edge), int(graph.targets[edge]))
 
-    def continued(self, graph: Graph, goals: Mask) -> Path:
+    def continued(self, graph: Graph, goals: Mask) -> GraphPath:
         """Return the path with a shortest way on to one of the ``goals``."""
         rest = shortest_path(graph, np.array([self.end]), goals)
-        return Path(self.start, (*self.edges, *rest.edges), rest.end)
+        return GraphPath(self.start, (*self.edges, *rest.edges), rest.end)
 
 
 def graph_of(degrees: Numbers, targets: NDArray[Any], instances: NDArray[Any]) -> Graph:
@@ -73,7 +73,7 @@ def reaching(graph: Graph, goals: Mask, budget: Budget) -> Mask:
     return found
 
 
-def shortest_path(graph: Graph, starts: Numbers, goals: Mask) -> Path:
+def shortest_path(graph: Graph, starts: Numbers, goals: Mask) -> GraphPath:
     """Return a shortest path from one of the ``starts`` to one of the ``goals``. There must be one."""
     is_seen = mask_of(starts, len(goals))
     arrivals: list[tuple[Numbers, Numbers]] = []  # for each node of a level, its edge, and its parent in the one before
@@ -91,4 +91,4 @@ def shortest_path(graph: Graph, starts: Numbers, goals: Mask) -> Path:
     for edges, parents in reversed(arrivals):
         backwards.append(int(edges[position]))
         position = int(parents[position])
-    return Path(int(starts[position]), tuple(reversed(backwards)), end)
+    return GraphPath(int(starts[position]), tuple(reversed(backwards)), end)

@@ -16,7 +16,7 @@ from model.difference.evidence import Inclusion, Parting
 from model.difference.observing import Observer
 from model.difference.pairs import EMPTY, Follower, Pairs
 from model.difference.parting import parting
-from model.difference.sides import Check, Side, chunks, sides_of, step_keys
+from model.difference.sides import CheckLimits, Side, chunks, sides_of, step_keys
 from model.explore import Exploration
 from model.explore.traces.steps import Numbers
 from model.results.verdict import Outcome
@@ -27,7 +27,7 @@ MAX_PAIRS: Final = 20_000_000
 
 
 @dataclass(frozen=True, slots=True)
-class Witness:
+class UnfollowedRun:
     """The leader's run from ``start`` by ``instances`` to ``end``. The follower gets as far as ``stuck``."""
 
     start: int
@@ -36,13 +36,13 @@ class Witness:
     stuck: int | None
 
 
-class Runs:
+class RunComparison:
     """Compares the runs of two complete searches. Its methods raise OutOfBudget.
 
     Steps match by action, parameters and effect; in a refinement, by effect alone.
     """
 
-    def __init__(self, old: Exploration, new: Exploration, observed: Observer, check: Check) -> None:
+    def __init__(self, old: Exploration, new: Exploration, observed: Observer, check: CheckLimits) -> None:
         self._explored: Final = old, new
         self._observed: Final = observed
         self._check: Final = check
@@ -69,7 +69,7 @@ class Runs:
         why = why or Parting(len(trace), f"In the {follower} spec, the last step has another effect")
         return Inclusion(leader, Outcome.VIOLATED, trace, str(why), why)
 
-    def _why_no_refinement(self, found: Witness) -> str:
+    def _why_no_refinement(self, found: UnfollowedRun) -> str:
         old, new, observed = self.sides["old"], self.sides["new"], self._observed
         wanted = observed.named(observed.of_new(np.array([new.raw(found.end)], np.int64))[0])
 
@@ -120,7 +120,7 @@ def _changing_steps(side: Side, states: Numbers) -> Numbers:
     return np.unique(keys[targets != states[positions]])
 
 
-def follows_in_step(leader: Side, follower: Side, check: Check) -> bool:
+def follows_in_step(leader: Side, follower: Side, check: CheckLimits) -> bool:
     """Return whether each state of the leader has one partner that can take all its steps."""
     partners = leader.partners_in(follower)
     if partners.min() < 0 or not np.isin(partners[leader.starts], follower.starts).all():
@@ -137,13 +137,13 @@ def follows_in_step(leader: Side, follower: Side, check: Check) -> bool:
     return True
 
 
-def witness(leader: Side, side: Side, check: Check) -> Witness | None:
+def witness(leader: Side, side: Side, check: CheckLimits) -> UnfollowedRun | None:
     """Return a shortest run of ``leader`` that ``side`` cannot follow, if there is one."""
     follower, starts = Follower(side), leader.starts
     sets = follower.start(leader.classes[starts])
     if EMPTY in sets:
         start = int(starts[np.argmax(sets == EMPTY)])
-        return Witness(start, [], start, None)
+        return UnfollowedRun(start, [], start, None)
     pairs = Pairs(leader, follower)
     pairs.add(starts, sets)
     arrivals = [np.zeros((2, len(starts)), np.int64)]  # for each pair, the pair and the instance that first led to it
@@ -159,7 +159,7 @@ def witness(leader: Side, side: Side, check: Check) -> Witness | None:
                 backwards.append(int(instances[pair]))
                 pair = int(parents[pair])
             _, members = follower.members(steps.sets[position : position + 1])
-            return Witness(int(starts[pair]), backwards[::-1], int(steps.targets[refused]), int(members[0]))
+            return UnfollowedRun(int(starts[pair]), backwards[::-1], int(steps.targets[refused]), int(members[0]))
         known = pairs.count
         numbers = pairs.add(steps.targets, steps.sets_after)
         fresh = np.flatnonzero(numbers >= known)

@@ -25,10 +25,10 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from model.difference.fair_loops import FairLoops, FollowerSteps
-from model.difference.graphs import Mask, Path, ending_at, mask_of, reached, reaching, shortest_path
+from model.difference.graphs import GraphPath, Mask, ending_at, mask_of, reached, reaching, shortest_path
+from model.difference.product import ProductGraph
 from model.difference.safety import NewRun
 from model.difference.sides import Side
-from model.difference.together import Together
 from model.explore.graph import Graph
 from model.explore.liveness.liveness import FailingRuns
 from model.explore.traces.steps import Numbers
@@ -37,11 +37,11 @@ from model.explore.traces.steps import Numbers
 class _Lasso(NamedTuple):
     """A path, and then the instances of a loop. Without any, the run stands still."""
 
-    stem: Path
+    stem: GraphPath
     loop: tuple[int, ...]
 
 
-def new_lasso(together: Together, runs: FailingRuns, theirs: FailingRuns) -> NewRun | None:
+def new_lasso(together: ProductGraph, runs: FailingRuns, theirs: FailingRuns) -> NewRun | None:
     """Return a run that shows a new fault, or else one whose end may be new. None if the graph has neither.
 
     ``runs`` are those of the leader, and ``theirs`` those of the follower.
@@ -77,7 +77,7 @@ class _Prospects:
 
 
 class _Search:
-    def __init__(self, together: Together, runs: FailingRuns, follower: _Prospects) -> None:
+    def __init__(self, together: ProductGraph, runs: FailingRuns, follower: _Prospects) -> None:
         self._together, self._runs, self._follower = together, runs, follower
         self._within: Mask = runs.within[together.states] != 0
         self._stays: Mask = runs.stays[together.states] != 0
@@ -150,7 +150,7 @@ class _Search:
             path = self._stem(together.followed, mask_of(sources, together.count))
             yield self._to_an_end(path.with_edge(together.graph, int(edges[np.searchsorted(sources, path.end)])))
 
-    def _to_an_end(self, path: Path) -> _Lasso:
+    def _to_an_end(self, path: GraphPath) -> _Lasso:
         path = path.continued(self._unmet, self._stays | self._loops.nodes)
         return _Lasso(path, loop=() if self._stays[path.end] else self._loops.shortest_from(path.end))
 
@@ -193,7 +193,7 @@ class _Search:
     def _owed(self, graph: Graph, starts: Mask) -> Mask:
         return reached(ending_at(graph, ~self._within), starts, self._together.budget) & self._within
 
-    def _stem(self, graph: Graph, ends: Mask) -> Path:
+    def _stem(self, graph: Graph, ends: Mask) -> GraphPath:
         """Return a short path to one of the ``ends``, at which the goal is owed."""
         unmet = ending_at(graph, ~self._within)
         starts = self._starts & reaching(unmet, ends, self._together.budget)

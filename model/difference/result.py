@@ -40,7 +40,7 @@ DRAWN: Final = "drawn"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Place:
+class ComparedSet:
     """The set of values that a part is about. A difference that is no part has the empty place."""
 
     scope: Scope | None = None
@@ -95,7 +95,7 @@ class Difference:
     """The same for the greatest total of each cost that both specs name."""
 
     # Which sets of values it covers.
-    place: Place = field(default_factory=Place)
+    place: ComparedSet = field(default_factory=ComparedSet)
     scopes: tuple[Difference, ...] = ()
     """The parts from which this one is merged."""
     broken_scopes: tuple[BrokenScope, ...] = ()

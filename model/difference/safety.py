@@ -23,10 +23,10 @@ from dataclasses import dataclass
 import numpy as np
 
 from model.difference.failing_states import FailingStates
-from model.difference.graphs import Mask, Path, ending_at, leaving, mask_of, reached, reaching, shortest_path
+from model.difference.graphs import GraphPath, Mask, ending_at, leaving, mask_of, reached, reaching, shortest_path
 from model.difference.postponing import fails_anyway
+from model.difference.product import ProductGraph
 from model.difference.sides import FAILED, SILENT
-from model.difference.together import Together
 from model.results.trace import Trace
 
 
@@ -42,7 +42,7 @@ class NewRun:
     """If the fault is that only the follower can still succeed, the number of steps after which that is so."""
 
 
-def new_run(together: Together, leader: FailingStates, follower: FailingStates) -> NewRun | None:
+def new_run(together: ProductGraph, leader: FailingStates, follower: FailingStates) -> NewRun | None:
     """Return a short run that shows a new fault, or else any new run. None if the graph has no new run."""
     search = _Search(together, leader, follower)
     if faults := list(search.new_faults()):
@@ -55,7 +55,7 @@ def new_run(together: Together, leader: FailingStates, follower: FailingStates) 
 
 
 class _Search:
-    def __init__(self, together: Together, leader: FailingStates, follower: FailingStates) -> None:
+    def __init__(self, together: ProductGraph, leader: FailingStates, follower: FailingStates) -> None:
         self._together, self._leader, self._follower = together, leader, follower
         self._failed = leader.failed[together.states]
         self._graph = ending_at(together.graph, self._failed)
@@ -64,7 +64,7 @@ class _Search:
         self._followed = reached(ending_at(together.followed, self._ends), together.is_start, together.budget)
         """The nodes that both specs reach by the same calls, before either can have failed."""
 
-    def new_faults(self) -> Iterator[Path]:
+    def new_faults(self) -> Iterator[GraphPath]:
         """Yield a run for each of the first four cases that has one."""
         together, follower, followed, ends = self._together, self._follower, self._followed, self._ends
         alone = together.unshared(followed & self._failed & ~together.any_in(follower.lost), follower.failed)
@@ -87,7 +87,7 @@ class _Search:
                 return NewRun(trace, is_a_new_fault=True, doomed_after=len(stem.edges))
         return None
 
-    def has_shared_end(self, path: Path) -> bool:
+    def has_shared_end(self, path: GraphPath) -> bool:
         """Return whether the follower can fail in a like state. If a step fails, it must be by the same call."""
         together, theirs = self._together, self._follower
         if together.leader.classes[together.states[path.end]] != FAILED:
@@ -98,7 +98,7 @@ class _Search:
         call = together.leader.labels[together.graph.instances[path.edges[-1]]]
         return bool(call != SILENT and theirs.failed[targets[theirs.side.labels[instances] == call]].any())
 
-    def any_new_run(self) -> Path | None:
+    def any_new_run(self) -> GraphPath | None:
         """Return a new run, if there is one."""
         together, follower = self._together, self._follower
         ends = self._failed | together.all_in(follower.failed)
@@ -121,7 +121,7 @@ class _Search:
         can_fail = mask_of(together.states[self._can_fail], count)
         return fails_anyway(self._leader, self._follower, starts, can_fail, judged)
 
-    def _by_another_action(self, followed: Mask, ends: Mask) -> Iterator[Path]:
+    def _by_another_action(self, followed: Mask, ends: Mask) -> Iterator[GraphPath]:
         together, graph, known = self._together, self._graph, self._follower.breaking_actions
         others = self._leader.breaking_actions - known
         instances = together.leader.semantics.instances
@@ -137,7 +137,7 @@ class _Search:
         for path in self._after_refusal(followed, ends, reaching(graph, brink, together.budget), brink):
             yield path.with_edge(graph, int(edges[np.searchsorted(sources, path.end)]))
 
-    def _after_refusal(self, followed: Mask, ends: Mask, targets: Mask, goals: Mask) -> Iterator[Path]:
+    def _after_refusal(self, followed: Mask, ends: Mask, targets: Mask, goals: Mask) -> Iterator[GraphPath]:
         """Yield a run, if there is one, in which a refused call leads to one of the ``targets``, and on to a goal."""
         together = self._together
         chosen = (followed & ~ends)[together.refusing] & targets[together.graph.targets[together.refused]]
@@ -147,5 +147,5 @@ class _Search:
             path = path.with_edge(self._graph, int(edges[np.searchsorted(sources, path.end)]))
             yield path.continued(self._graph, goals)
 
-    def _to(self, goals: Mask, ends: Mask) -> Path:
+    def _to(self, goals: Mask, ends: Mask) -> GraphPath:
         return shortest_path(ending_at(self._together.followed, ends), self._together.starts, goals)

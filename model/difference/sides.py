@@ -33,7 +33,7 @@ _BYTES_TO_NUMBER: Final = 32
 _LABEL_BITS, _CLASS_BITS = 22, 27
 _MULTIPLIER: Final = np.uint64(0x9E3779B97F4A7C15)  # of Fibonacci hashing
 
-type Check = Callable[[int], None]
+type CheckLimits = Callable[[int], None]
 """Gets the number of pairs of states so far, and may raise OutOfBudget."""
 
 
@@ -79,7 +79,7 @@ class Side:
         return of_class[self.classes]
 
 
-def sides_of(old: Exploration, new: Exploration, observed: Observer, check: Check) -> tuple[Side, Side]:
+def sides_of(old: Exploration, new: Exploration, observed: Observer, check: CheckLimits) -> tuple[Side, Side]:
     """Return the sides of two complete searches. In a refinement, every step is silent. Raises OutOfBudget."""
     if (old.search.count + new.search.count) >> _CLASS_BITS:
         raise OutOfBudget("there are too many states")
@@ -116,7 +116,7 @@ def labels_of(semantics: Semantics, compared: Mapping[str, Sequence[int]], known
     return labels
 
 
-def chunks(count: int, check: Check) -> Iterator[Numbers]:
+def chunks(count: int, check: CheckLimits) -> Iterator[Numbers]:
     """Yield the numbers of ``count`` states."""
     for first in range(0, count, CHUNK):
         check(0)
@@ -128,7 +128,7 @@ def step_keys(positions: Numbers, labels: Numbers | int, classes: NDArray[np.int
     return (positions << _LABEL_BITS | labels) << _CLASS_BITS | classes
 
 
-def _classes(old: Exploration, new: Exploration, observed: Observer, check: Check) -> list[NDArray[np.int32]]:
+def _classes(old: Exploration, new: Exploration, observed: Observer, check: CheckLimits) -> list[NDArray[np.int32]]:
     """Pack what is observed of each state as the old machine packs it, and number the results."""
     layout, count = old.program.layout, old.search.count
     fields = [layout.fields[cell] for cell in observed.cells]

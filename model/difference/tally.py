@@ -15,16 +15,22 @@ from typing import Any, Final
 
 from model.difference.comparing import never_run, warnings_of_both
 from model.difference.evidence import NO_EFFECT, Effect, Inclusion, MostCalls
-from model.difference.facts import Fact, Kind, facts_of
+from model.difference.facts import Fact, FactKind, facts_of
 from model.difference.property_change import PropertyChange, Trend
-from model.difference.result import Difference, Place, Shift
+from model.difference.result import ComparedSet, Difference, Shift
 from model.results.covered import in_sets
 from model.results.leading import trace_rank
 from model.results.merging import merged
 from model.results.verdict import Outcome, PropertyVerdict, ScopeVerdict, Verdict
 
-_EFFECTS: Final = (Fact(Kind.EFFECT), Fact(Kind.ONLY_OLD), Fact(Kind.ONLY_NEW))
-_WITH_A_RUN: Final = (Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.WORSE, Kind.PERHAPS_WORSE)
+_EFFECTS: Final = (Fact(FactKind.EFFECT), Fact(FactKind.ONLY_OLD), Fact(FactKind.ONLY_NEW))
+_WITH_A_RUN: Final = (
+    FactKind.BROKE,
+    FactKind.ADDED,
+    FactKind.FAULT_IN_ADDED_SET,
+    FactKind.WORSE,
+    FactKind.PERHAPS_WORSE,
+)
 
 
 @dataclass
@@ -44,11 +50,11 @@ class Tally:
             if fact not in self.examples or rank < self._ranks[fact]:
                 self.examples[fact], self._ranks[fact] = part, rank
 
-    def count(self, kind: Kind, subject: str = "") -> int:
+    def count(self, kind: FactKind, subject: str = "") -> int:
         """The number of sets with this fact."""
         return self.counts[Fact(kind, subject)]
 
-    def of(self, kind: Kind) -> dict[str, int]:
+    def of(self, kind: FactKind) -> dict[str, int]:
         """The number of sets for each property or action that has a fact of this ``kind``."""
         found = {str(fact.subject): count for fact, count in self.counts.items() if fact.kind is kind}
         return {name: found[name] for name in sorted(found) if name and found[name]}
@@ -56,7 +62,7 @@ class Tally:
     @property
     def sets(self) -> int:
         """The number of sets that both specs accept."""
-        return self.count(Kind.BOTH)
+        return self.count(FactKind.BOTH)
 
     def without(self, properties: Collection[str]) -> Tally:
         """A copy that has no facts about these properties."""
@@ -67,21 +73,21 @@ class Tally:
         """The greatest fall and rise of each figure, with the sets that move the same way, by these ``counts``."""
         sets: Counter[tuple[str, bool]] = Counter()
         for fact, count in (self.counts if counts is None else counts).items():
-            if fact.kind is Kind.CALLS:
+            if fact.kind is FactKind.CALLS:
                 name, figures = fact.cost
                 sets[name, figures.increase > 0] += count
         return tuple(
-            Shift(name, figures, sets[name, figures.increase > 0], self.examples[Fact(Kind.CALLS, (name, figures))])
+            Shift(name, figures, sets[name, figures.increase > 0], self.examples[Fact(FactKind.CALLS, (name, figures))])
             for name, figures in greatest_changes(self.examples)
         )
 
     @property
     def violating(self) -> dict[str, int]:
         """For each property, the sets that both specs accept, and in which the new one violates it."""
-        total = Counter(self.of(Kind.VIOLATED_AS_STATED)) + Counter(self.of(Kind.ONLY_AS_RESTATED))
+        total = Counter(self.of(FactKind.VIOLATED_AS_STATED)) + Counter(self.of(FactKind.ONLY_AS_RESTATED))
         return dict(sorted(total.items()))
 
-    def example(self, name: str, *kinds: Kind) -> PropertyChange | None:
+    def example(self, name: str, *kinds: FactKind) -> PropertyChange | None:
         """What became of a property in the example of the first of these ``kinds`` that has one."""
         parts = (self.examples.get(Fact(kind, name)) for kind in kinds)
         return next((part[name] for part in parts if part is not None), None)
@@ -90,7 +96,7 @@ class Tally:
         """The difference in all sets. The ``parts`` have each example that both specs accept, the main set first."""
         old = merged([ScopeVerdict(part.place.scope, part.old, part.machines[0]) for part in parts if part.place.scope])
         new = merged([ScopeVerdict(part.place.scope, part.new, part.machines[1]) for part in parts if part.place.scope])
-        admitted = (part for fact, part in self.examples.items() if fact.kind is Kind.FAULT_IN_ADDED_SET)
+        admitted = (part for fact, part in self.examples.items() if fact.kind is FactKind.FAULT_IN_ADDED_SET)
         shown = {id(part): part for part in (*parts, *admitted)}.values()
         typical = {change.name: change for part in reversed(shown) for change in part.properties}
         names = dict.fromkeys(change.name for part in shown for change in part.properties)
@@ -114,44 +120,44 @@ class Tally:
             totals=totals,
             counts=self,
             shifts=self.shifts(),
-            place=Place(),
+            place=ComparedSet(),
             scopes=tuple(shown),
         )
 
     def _change(self, typical: PropertyChange, old: Verdict) -> PropertyChange:
         """What became of a property in all sets, given what became of it in one."""
         name = typical.name
-        broken = self.example(name, Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.WORSE)
+        broken = self.example(name, FactKind.BROKE, FactKind.ADDED, FactKind.FAULT_IN_ADDED_SET, FactKind.WORSE)
         if broken is not None:
             return self._with_own_statement(broken)
-        undecided, lost = self._undecided(typical), self.example(name, Kind.LOST)
+        undecided, lost = self._undecided(typical), self.example(name, FactKind.LOST)
         doubt = lost if undecided is None else undecided
         still = self._still_violated(name, undecided)
         if still is not None:
             return self._with_own_statement(replace(still, elsewhere=lost if still.failures else doubt))
         if doubt is not None:
             return doubt
-        example = self.example(name, Kind.HOLDS, Kind.UNTESTED, Kind.VACUOUS)
+        example = self.example(name, FactKind.HOLDS, FactKind.UNTESTED, FactKind.VACUOUS)
         change = typical if example is None else example
-        hollow = self.example(name, Kind.HOLLOW)
+        hollow = self.example(name, FactKind.HOLLOW)
         return replace(
             change,
             old=next((result for result in old.properties if result.name == name), None),
-            is_redefined=change.is_redefined or Fact(Kind.REDEFINED, name) in self.examples,
+            is_redefined=change.is_redefined or Fact(FactKind.REDEFINED, name) in self.examples,
             has_lost_a_trigger=hollow is not None and hollow.has_lost_a_trigger,
         )
 
     def _still_violated(self, name: str, undecided: PropertyChange | None) -> PropertyChange | None:
         """It is no worse only if that is proved for each set."""
-        perhaps_worse = self.example(name, Kind.PERHAPS_WORSE)
+        perhaps_worse = self.example(name, FactKind.PERHAPS_WORSE)
         if perhaps_worse is not None:
             return perhaps_worse
-        candidates = (self.example(name, Kind.BETTER), self.example(name, Kind.STILL))
+        candidates = (self.example(name, FactKind.BETTER), self.example(name, FactKind.STILL))
         examples = [change for change in candidates if change is not None]
         still = min(examples, key=lambda change: change.holds_only_as_restated, default=None)
         if still is None or still.failures is None:
             return still
-        if count := self.count(Kind.PERHAPS_WORSE, name):
+        if count := self.count(FactKind.PERHAPS_WORSE, name):
             limit = f"{in_sets(count)} would each need a diff of their own; give narrower ranges"
         elif undecided is not None:
             limit = "it is undecided in another set"
@@ -162,10 +168,10 @@ class Tally:
     def _undecided(self, typical: PropertyChange) -> PropertyChange | None:
         """The change in a set in which the property is undecided. That set need not have a plain diff."""
         name = typical.name
-        undecided = self.example(name, Kind.UNDECIDED)
+        undecided = self.example(name, FactKind.UNDECIDED)
         if undecided is not None:
             return undecided
-        count = self.count(Kind.UNDECIDED, name)
+        count = self.count(FactKind.UNDECIDED, name)
         if not (why := f"it is undecided in {in_sets(count)}" if count else self.unsettled.get(name)):
             return None
         unknown = PropertyVerdict(name, typical.latest.kind, Outcome.UNKNOWN, why)
@@ -173,7 +179,7 @@ class Tally:
 
     def _with_own_statement(self, change: PropertyChange) -> PropertyChange:
         """A property holds as restated only if no set violates the new statement."""
-        violated = self.example(change.name, Kind.VIOLATED_AS_STATED)
+        violated = self.example(change.name, FactKind.VIOLATED_AS_STATED)
         if violated is not None and change.holds_only_as_restated:
             return replace(change, new_statement=violated.as_stated)
         return change
@@ -184,7 +190,7 @@ def summary_of(parts: Sequence[Difference]) -> Difference:
     tally = Tally()
     for part in parts:
         facts = (
-            {Fact(Kind.FAULT_IN_ADDED_SET, name) for name in part.broke}
+            {Fact(FactKind.FAULT_IN_ADDED_SET, name) for name in part.broke}
             if part.place.is_newly_accepted
             else set(facts_of(part))
         )
@@ -211,14 +217,14 @@ def greatest_changes(facts: Iterable[Fact]) -> list[tuple[str, MostCalls]]:
         old, new = (math.inf if figure is None else figure for figure in figures)
         return figures.increase > 0, abs(figures.increase), new, -old
 
-    ascending = sorted((fact.cost for fact in facts if fact.kind is Kind.CALLS), key=weight)
+    ascending = sorted((fact.cost for fact in facts if fact.kind is FactKind.CALLS), key=weight)
     return list({(name, figures.increase > 0): (name, figures) for name, figures in ascending}.values())
 
 
 def _rank(part: Difference, fact: Fact, distance: int) -> tuple[Any, ...]:
-    if fact.kind in (Kind.STILL, Kind.BETTER):
+    if fact.kind in (FactKind.STILL, FactKind.BETTER):
         return part[str(fact.subject)].holds_only_as_restated, distance
-    if fact.kind is Kind.UNDECIDED:
+    if fact.kind is FactKind.UNDECIDED:
         # A violation matters most. Otherwise the old spec must not seem to hold if a set leaves that open.
         change = part[str(fact.subject)]
         old, new = (None if result is None else result.outcome for result in (change.old, change.new))

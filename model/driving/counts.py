@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 
-from model.driving.company import Arrivals
+from model.driving.concurrency import Arrivals
 from model.driving.declined import Acceptance
-from model.driving.runs import Exchange, Run
+from model.driving.runs import DriverRun, Exchange
 
 type ReplyKind = tuple[object, frozenset[tuple[object, bool]]]
 """The name of an input, and the name of each step in its reply with whether that came more than once."""
 
 
 @dataclass
-class Counts:
+class RunTotals:
     """The totals of the runs that have ended."""
 
     runs: int = 0
@@ -31,7 +31,7 @@ class Counts:
     lacking: str = ""
     """The first such element, in words."""
 
-    def add(self, run: Run) -> None:
+    def add(self, run: DriverRun) -> None:
         """Count a run."""
         self.runs += 1
         self.inputs += len(run.exchanges)
@@ -44,7 +44,7 @@ class Counts:
         self.outgrown += bool(run.missing_element)
         self.lacking = self.lacking or run.missing_element
 
-    def include(self, other: Counts) -> None:
+    def include(self, other: RunTotals) -> None:
         """Count the runs at another set of sizes."""
         self.runs += other.runs
         self.inputs += other.inputs

@@ -12,7 +12,7 @@ import msgspec
 
 from model.conform import Divergence
 from model.driving.protocol import Call
-from model.driving.runs import Exchange, Kind, Run
+from model.driving.runs import DriverRun, Exchange, FailureKind
 from model.driving.vocabulary import Vocabulary, call_text
 from model.explain.evidence import with_evidence
 from model.explain.guards import Enabling, explain_call
@@ -27,7 +27,7 @@ from model.results.verdict import Outcome, PropertyVerdict
 class Failure:
     """``trace`` is a run of the spec up to the failure. ``guard`` is that of a forbidden or a missing step."""
 
-    kind: Kind
+    kind: FailureKind
     message: str
     exchanges: tuple[Exchange, ...] = ()
     seed: int = 0
@@ -53,34 +53,38 @@ class Failure:
     @property
     def is_error_in_spec(self) -> bool:
         """Whether the spec enables the last step, but cannot take it, as when a value leaves its range."""
-        return self.kind is Kind.STEP and any(guard and guard.fault for guard in (self.guard, *self.alternatives))
+        return self.kind is FailureKind.STEP and any(
+            guard and guard.fault for guard in (self.guard, *self.alternatives)
+        )
 
 
-def explained(words: Vocabulary, run: Run, is_minimal: bool = False, attempts: int = 0, failed: int = 0) -> Failure:
+def explained(
+    vocabulary: Vocabulary, run: DriverRun, is_minimal: bool = False, attempts: int = 0, failed: int = 0
+) -> Failure:
     """Validate the log of a failing run with `conform`, and say what is wrong."""
     assert run.kind
-    machine = words.machine
+    machine = vocabulary.machine
     failure = Failure(
         run.kind, run.detail, tuple(run.exchanges), run.seed, is_minimal, attempts=attempts, failed=failed
     )
-    if run.kind in (Kind.CRASH, Kind.TIMEOUT, Kind.VALUE):
+    if run.kind in (FailureKind.CRASH, FailureKind.TIMEOUT, FailureKind.VALUE):
         return failure
     if run.ending:
         first = run.ending.first_repeated
         failure = replace(failure, first_repeated=first if first < len(run.exchanges) else None)
         return _of_property(failure, run.detail, _with_evidence(machine, run.detail, run.ending.trace))
     try:
-        found = words.tracker.conform(run.records)
+        found = vocabulary.tracker.conform(run.records)
     except FileError as error:  # another cell of the same observation is out of range
-        return replace(failure, kind=Kind.VALUE, message=f"observed{error}")
-    if run.kind is Kind.PROPERTY:
+        return replace(failure, kind=FailureKind.VALUE, message=f"observed{error}")
+    if run.kind is FailureKind.PROPERTY:
         assert found.budget or run.detail in [each.property for each in found.broken], "conform accepts the run"
         # With several candidates, the violation may be before the last state, which the evidence describes.
         shown = _with_evidence(machine, run.detail, found.run) if found.most == 1 else found.run
         return _of_property(failure, run.detail, shown)
     assert found.divergence, "conform accepts the run"
     trace = found.divergence.run and illustrated(machine, found.divergence.run)
-    if run.kind is Kind.STATE:
+    if run.kind is FailureKind.STATE:
         observed, seen = run.records[-1].state, found.divergence.seen
         cells = tuple((cell, _shown(observed[cell]), " or ".join(values)) for cell, values in seen.items())
         message = "{} is {} in the scheduler but {} in the spec".format(*cells[0])
@@ -100,9 +104,9 @@ def _with_evidence(machine: Machine, name: str, trace: Trace | None) -> Trace | 
     return verdict.trace
 
 
-def _message(run: Run, divergence: Divergence) -> str:
+def _message(run: DriverRun, divergence: Divergence) -> str:
     assert divergence.nearest
-    if run.kind is Kind.URGENT:
+    if run.kind is FailureKind.URGENT:
         return f"the scheduler stopped, although {divergence.nearest[0]} is enabled"
     if divergence.fault:
         return f"in {divergence.nearest[0]}, {divergence.fault}"
@@ -114,7 +118,7 @@ def _shown(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
-class Saved(msgspec.Struct):
+class SavedRun(msgspec.Struct):
     """The format driver-run/v1."""
 
     gangproof: Literal["driver-run/v1"]
@@ -137,7 +141,7 @@ class Saved(msgspec.Struct):
         return f'{json.dumps(head, default=str)[:-1]},\n "inputs": [{inputs}\n]}}\n'
 
     @classmethod
-    def of(cls, content: object, file: Path) -> Saved:
+    def of(cls, content: object, file: Path) -> SavedRun:
         """Check the parsed ``content`` of a file. Raises FileError."""
         try:
             saved = msgspec.convert(content, cls)

@@ -16,7 +16,7 @@ from typing import Final
 from model.conform.tracking import Candidates
 from model.driving.goals import Goals
 from model.driving.protocol import Call
-from model.driving.runs import Ending, Kind, Run
+from model.driving.runs import DriverRun, EndlessViolation, FailureKind
 from model.driving.unshown import unshown_cells
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine
@@ -33,47 +33,47 @@ _MOST_REJECTED: Final = 300
 """The interpreter takes some milliseconds to judge a loop."""
 
 
-class Flaw:
+class SoughtViolation:
     """The violation of the property ``name``. A loop is only looked at if it has all ``loop_actions``."""
 
-    def __init__(self, words: Vocabulary, name: str, loop_actions: Collection[str] = ()) -> None:
+    def __init__(self, vocabulary: Vocabulary, name: str, loop_actions: Collection[str] = ()) -> None:
         self.name = name
-        self._words = words
-        self._tracker = words.tracker
+        self._vocabulary = vocabulary
+        self._tracker = vocabulary.tracker
         self._loop_actions = frozenset(loop_actions)
-        self._goals = Goals(words.tracker)
-        claim = words.tracker.properties.get(name)
+        self._goals = Goals(vocabulary.tracker)
+        claim = vocabulary.tracker.properties.get(name)
         self._liveness = claim if claim and claim.kind.is_liveness else None
         fairness = self._liveness.fairness if self._liveness else ()
-        demanded = demands(words.machine, words.tracker.semantics.instances, fairness)
+        demanded = demands(vocabulary.machine, vocabulary.tracker.semantics.instances, fairness)
         self._fair_steps = {instance for demand in demanded for instance in demand.instances}
         self._rejected: set[frozenset[Candidates]] = set()
         """The states of each loop or standstill that has turned out to be no violation."""
 
-    def is_shown_by(self, run: Run) -> bool:
+    def is_shown_by(self, run: DriverRun) -> bool:
         """Whether the run has failed with this flaw, and not in another way."""
-        return run.is_error_in_spec if self.name in NO_FAULT else run.fault == (Kind.PROPERTY, self.name)
+        return run.is_error_in_spec if self.name in NO_FAULT else run.fault == (FailureKind.PROPERTY, self.name)
 
-    def judge(self, run: Run) -> None:
+    def judge(self, run: DriverRun) -> None:
         """After an input, end the run if it has this flaw for ever, and doubt a violation that it has not shown."""
         if not run.kind:
             self._end_if_endless(run)
-        if run.fault == (Kind.PROPERTY, self.name):
+        if run.fault == (FailureKind.PROPERTY, self.name):
             unshown = min(self._unshown_at_each_observation(run), key=len)
             if unshown:
                 run.doubt(unshown)
 
-    def _unshown_at_each_observation(self, run: Run) -> Iterator[list[str]]:
+    def _unshown_at_each_observation(self, run: DriverRun) -> Iterator[list[str]]:
         """A driver may report cells between the steps of a reply, and a later step may end the violation."""
         if run.ending:
-            yield unshown_cells(self._words, self.name, run.records, run.ending.trace)
+            yield unshown_cells(self._vocabulary, self.name, run.records, run.ending.trace)
             return
         log = run.whole_log
         for length in range(len(run.records), len(log) + 1):
             if length == len(log) or log[length - 1].state:
-                yield unshown_cells(self._words, self.name, log[:length])
+                yield unshown_cells(self._vocabulary, self.name, log[:length])
 
-    def _end_if_endless(self, run: Run) -> None:
+    def _end_if_endless(self, run: DriverRun) -> None:
         """Make the run fail if it has reached a deadlock or a loop that violates the property, and stays there."""
         if self.name == DEADLOCK_FREE:
             if all(self._is_deadlock(state) for state, _ in run.candidates):
@@ -93,7 +93,7 @@ class Flaw:
         tracker = self._tracker
         return not tracker.targets(state) and not tracker.semantics.is_terminal(tracker.unpacked(state))
 
-    def _loop_starts(self, run: Run) -> Iterator[int]:
+    def _loop_starts(self, run: DriverRun) -> Iterator[int]:
         """Yield the end of the run if it may stand still, and the first input of the longest loop that ends there."""
         waiting_since = self._waiting_since(run)
         if waiting_since is None:
@@ -105,11 +105,11 @@ class Flaw:
             if pause >= waiting_since and run.evidence.visited[pause] == run.candidates:
                 calls = (call for exchange in run.exchanges[first:] for call in (exchange.input, *exchange.steps))
                 actions = {action for call in calls for action in str(call[0]).split("|")}
-                if self._loop_actions <= {*actions, *self._words.unobserved}:
+                if self._loop_actions <= {*actions, *self._vocabulary.unobserved}:
                     yield first
                 return
 
-    def _waiting_since(self, run: Run) -> int | None:
+    def _waiting_since(self, run: DriverRun) -> int | None:
         """Return the position in the visited states since which a goal is owed, whatever hidden steps were taken."""
         if self.name not in self._goals.promised:  # it limits how often something happens
             return 0
@@ -121,10 +121,10 @@ class Flaw:
             since = {case: at for case, at in since.items() if not any(case in own.fulfilled for own in cases)}
         return min(since.values(), default=None)
 
-    def _pause(self, run: Run, first: int) -> int:
+    def _pause(self, run: DriverRun, first: int) -> int:
         return run.pauses[first] if first < len(run.pauses) else len(run.evidence.visited) - 1
 
-    def _lasso(self, run: Run, first: int) -> Trace | None:
+    def _lasso(self, run: DriverRun, first: int) -> Trace | None:
         """Return the run as a fair run of the spec that violates the property, or None if it is none."""
         assert self._liveness
         if (trace := self._tracker.conform(run.records).run) is None:
@@ -135,16 +135,16 @@ class Flaw:
         lasso = replace(trace, loop_start=returns[max(len(returns) - 1 - rounds, 0)])
         return None if refutes(self._tracker.semantics, self._liveness, lasso) else lasso
 
-    def _confirm(self, run: Run, first: int, trace: Trace | None) -> None:
+    def _confirm(self, run: DriverRun, first: int, trace: Trace | None) -> None:
         """End the run if it returns to its state after each round of the inputs from ``first`` on, or of its events."""
         length = len(run.exchanges)
         if trace and all(self._returns(run, run.inputs[first:length]) for _ in range(ROUNDS)):
-            run.end_in(Ending(trace, first), self.name, length)
+            run.end_in(EndlessViolation(trace, first), self.name, length)
 
-    def _returns(self, run: Run, loop: Sequence[Call]) -> bool:
+    def _returns(self, run: DriverRun, loop: Sequence[Call]) -> bool:
         before = run.candidates
         visits = len(run.evidence.visited)
-        for call in loop or [offer for offer in run.offers if offer[0] not in self._words.inputs]:
+        for call in loop or [offer for offer in run.offers if offer[0] not in self._vocabulary.inputs]:
             if call in run.offers:
                 run.send(call)
             elif loop:
@@ -153,7 +153,7 @@ class Flaw:
         return not run.kind and not run.missing_element and run.candidates == before and is_same_way
 
 
-def unshown_reason(run: Run) -> str:
+def unshown_reason(run: DriverRun) -> str:
     """Say why a run of the kind UNSHOWN does not accuse the code, and what would."""
     return (
         f"the code's steps violate {run.detail} in the spec, but that rests on state which the driver does not report. "

@@ -17,8 +17,8 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from model.driving.protocol import Call
-from model.driving.runs import Exchange, Kind, Run
-from model.driving.search import Search
+from model.driving.runs import DriverRun, Exchange, FailureKind
+from model.driving.search import DriverSearch
 from model.driving.vocabulary import ANY, argument_text
 
 type SpecCall = tuple[str, ...]
@@ -53,16 +53,16 @@ class _Attempt(NamedTuple):
     """Whether the environment has done something that it does not do in the counterexample."""
 
 
-class Follower:
+class CounterexampleFollower:
     """Searches for a run like ``steps`` that fails."""
 
-    def __init__(self, search: Search, steps: Sequence[SpecCall]) -> None:
+    def __init__(self, search: DriverSearch, steps: Sequence[SpecCall]) -> None:
         self._search = search
         self._steps = steps
-        visible = tuple(at for at, step in enumerate(steps) if step[0] not in search.words.unobserved)
+        visible = tuple(at for at, step in enumerate(steps) if step[0] not in search.vocabulary.unobserved)
         self._start = _Match(visible, len(visible))
         self._closest = self._start
-        self.obstacle: Run | None = None
+        self.obstacle: DriverRun | None = None
         """The run that came closest, if it was ended by a failure and not by a step that the code left out."""
         self._numbers = itertools.count(0, -1)
         self._waiting = [_Attempt(0, next(self._numbers), [], has_strayed=False)]
@@ -74,7 +74,7 @@ class Follower:
         """The position of the first step that the code left out when it came closest without other inputs."""
         return min(self._closest.missing, default=None)
 
-    def failures(self, inputs: int) -> Iterator[Run]:
+    def failures(self, inputs: int) -> Iterator[DriverRun]:
         """Yield the runs that fail within so many inputs."""
         search = self._search
         while self._waiting and self._sent < inputs:
@@ -85,7 +85,7 @@ class Follower:
                 self._note(run, *self._advanced(self._start, run.exchanges))
                 yield run
 
-    def _inputs(self, attempt: _Attempt, limit: int, run: Run) -> Iterator[Call]:
+    def _inputs(self, attempt: _Attempt, limit: int, run: DriverRun) -> Iterator[Call]:
         """Yield the inputs of ``attempt``, and go on while the best next attempt extends this run."""
         match = self._start
         while True:
@@ -109,12 +109,12 @@ class Follower:
             match = self._after(match, exchange)
         return match, has_strayed
 
-    def _note(self, run: Run, match: _Match, has_strayed: bool) -> None:
+    def _note(self, run: DriverRun, match: _Match, has_strayed: bool) -> None:
         if not has_strayed and match.distance < self._closest.distance:
             self._closest = match
-            self.obstacle = None if run.kind in (None, Kind.UNSHOWN) else run
+            self.obstacle = None if run.kind in (None, FailureKind.UNSHOWN) else run
 
-    def _extend(self, run: Run, match: _Match, *, has_strayed: bool) -> None:
+    def _extend(self, run: DriverRun, match: _Match, *, has_strayed: bool) -> None:
         place = run.candidates, tuple(run.offers), match.missing
         self._visits[place] += 1
         if self._visits[place] <= _VISITS:
@@ -124,7 +124,7 @@ class Follower:
                 heapq.heappush(self._waiting, _Attempt(distance, next(self._numbers), [*inputs, call], has_strayed))
 
     def _gain(self, match: _Match, call: Call) -> float:
-        if call[0] not in self._search.words.inputs:
+        if call[0] not in self._search.vocabulary.inputs:
             return _EVENT
         position, is_exact = self._position(match, call)
         if position is None:
@@ -133,7 +133,7 @@ class Follower:
         return gain if is_exact else gain * (1 - _OTHER_ARGUMENTS)
 
     def _steps_of(self, exchange: Exchange) -> list[Call]:
-        is_action = exchange.input[0] in self._search.words.inputs
+        is_action = exchange.input[0] in self._search.vocabulary.inputs
         return [exchange.input, *exchange.steps] if is_action else exchange.steps
 
     def _strays(self, match: _Match, exchange: Exchange) -> bool:

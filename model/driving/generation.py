@@ -24,9 +24,9 @@ import hypothesis
 from hypothesis import strategies as st
 
 from model.conform.tracking import Candidates, least_state
-from model.driving.counts import Counts
+from model.driving.counts import RunTotals
 from model.driving.protocol import Call
-from model.driving.runs import Run
+from model.driving.runs import DriverRun
 from model.driving.situations import Situations
 from model.driving.steering import Steering
 from model.driving.vocabulary import Vocabulary
@@ -139,7 +139,8 @@ class _Point:
 class _Corpus:
     """Remembers inputs that lead to each *feature* of one family, as a coverage-guided fuzzer does.
 
-    A feature is something that a run can reach, such as a state, or the third ``timeout`` of a run. `Generator._note`
+    A feature is something that a run can reach, such as a state, or the third ``timeout`` of a run.
+    `InputGenerator._note`
     has the eight families.
     """
 
@@ -164,16 +165,16 @@ class _Corpus:
         return min(some, key=lambda each: each.visits * (each.length + 10), default=None)
 
 
-class Generator:
+class InputGenerator:
     """The inputs of all runs. The same seed and the same replies give the same inputs."""
 
-    def __init__(self, words: Vocabulary, counts: Counts, seed: int, *, steers: bool) -> None:
+    def __init__(self, vocabulary: Vocabulary, counts: RunTotals, seed: int, *, steers: bool) -> None:
         self._steers = steers
-        tracker = words.tracker
+        tracker = vocabulary.tracker
         self._values = tracker.unpacked
         self._random = Random(seed)
         self._situations = Situations(tracker)
-        self._steering = Steering(words, self._situations, counts, Random(seed))
+        self._steering = Steering(vocabulary, self._situations, counts, Random(seed))
         self._steered = 0
         self._mixes = _mixes(self._random)
         self._mix, self._left = next(self._mixes), 0
@@ -198,7 +199,7 @@ class Generator:
             return point.seed, point.inputs[: point.length]
         return self._random.getrandbits(31), []
 
-    def inputs(self, run: Run, prefix: list[Call]) -> Iterator[Call]:
+    def inputs(self, run: DriverRun, prefix: list[Call]) -> Iterator[Call]:
         """Yield the inputs of a run. The caller sends each before it asks for the next."""
         yield from itertools.takewhile(lambda call: call in run.offers, prefix)
         sent = run.inputs
@@ -213,7 +214,7 @@ class Generator:
                 sent.append(call)
                 self._note(run, before, sent, taken)
 
-    def _chosen_inputs(self, run: Run) -> Iterator[Call]:
+    def _chosen_inputs(self, run: DriverRun) -> Iterator[Call]:
         steered = self._steered
         # Steering gets a smaller share with each round, because less is left to find.
         is_due = steered * (1 + self._steering.round) < sum(self._spent.values())
@@ -224,7 +225,7 @@ class Generator:
         if self._steered == steered or self._random.random() < _RANDOM_AFTER_PLAN:
             yield from self._random_inputs(run)
 
-    def _random_inputs(self, run: Run) -> Iterator[Call]:
+    def _random_inputs(self, run: DriverRun) -> Iterator[Call]:
         # Each style gets the same share of the inputs. Long runs come later, so that a small budget has many runs.
         style = min(_STYLES, key=lambda each: self._spent[each] + each.length // 4)
         random = self._random
@@ -257,7 +258,7 @@ class Generator:
         few = sum(self._spent.values()) / (8 * len(self._chosen) + 1)
         return [call for call in offers if self._chosen[self._situations.key(call, candidates)] < few]
 
-    def _choose_mixed(self, run: Run, offers: list[Call]) -> Call:
+    def _choose_mixed(self, run: DriverRun, offers: list[Call]) -> Call:
         if self._left == 0:
             self._mix = next(self._mixes)
             self._left = self._mix.inputs
@@ -281,7 +282,7 @@ class Generator:
         self._tried[state, call] += 1
         return call
 
-    def _note(self, run: Run, before: Candidates, sent: list[Call], taken: Counter[object]) -> None:
+    def _note(self, run: DriverRun, before: Candidates, sent: list[Call], taken: Counter[object]) -> None:
         """Add the features that the latest input has reached. ``sent`` leads there, and ``taken`` counts actions."""
         states, variables, sequences, counts, actions, choices, extremes, effects = self._corpora
         names = [tuple(call[0] for call in (each.input, *each.steps)) for each in run.exchanges[-3:]]

@@ -46,7 +46,7 @@ class Goals:
         return _Cases(frozenset(triggered), frozenset(fulfilled))
 
 
-class Watch:
+class GoalWatch:
     """Follows one run. It reaches a promised goal when any one case is fulfilled after its trigger."""
 
     def __init__(self, goals: Goals, wanted: Collection[str]) -> None:

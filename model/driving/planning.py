@@ -33,7 +33,7 @@ _MOST_WORDS: Final = 10_000_000
 """Limits the memory for the successors of a level."""
 
 
-class Step(NamedTuple):
+class PlanStep(NamedTuple):
     """A step of a plan. ``key`` stands for its action in the situation of its subject.
 
     The key of a scheduler's step also has the variables without an index, because a decision depends on the demand too.
@@ -45,7 +45,7 @@ class Step(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Query:
+class PlanQuery:
     """What to search for, and how the scheduler is expected to behave. Each mask has an entry for each instance."""
 
     sources: Collection[int]
@@ -78,15 +78,15 @@ class _Level(NamedTuple):
 class Planner:
     """``work`` is the cost of all searches so far."""
 
-    def __init__(self, words: Vocabulary, situations: Situations, seed: int) -> None:
-        self._tracker = words.tracker
+    def __init__(self, vocabulary: Vocabulary, situations: Situations, seed: int) -> None:
+        self._tracker = vocabulary.tracker
         self._situations = situations
         self._random = np.random.default_rng(seed)
-        instances = words.tracker.semantics.instances
+        instances = vocabulary.tracker.semantics.instances
         self._subjects = np.array([situations.subject(each) for each in instances], np.int64)
         self._salts = np.array([salt(each.action.name) for each in instances], np.uint64)
-        self._is_input = self.mask(words.calls)
-        self._word_salts = np.array([salt(word) for word in range(words.tracker.layout.words)], np.uint64)
+        self._is_input = self.mask(vocabulary.calls)
+        self._word_salts = np.array([salt(word) for word in range(vocabulary.tracker.layout.words)], np.uint64)
         self._most_states = min(_MOST_STATES, 1 + _MOST_WORDS // (1 + len(instances) * len(self._word_salts)))
         self.work = 0
 
@@ -96,7 +96,7 @@ class Planner:
         mask[list(instances)] = True
         return mask
 
-    def plan(self, query: Query) -> list[Step]:
+    def plan(self, query: PlanQuery) -> list[PlanStep]:
         """Return a path whose last step is a goal, or an empty one if none was found."""
         if not query.wanted.any():  # a driver with only events has no input to steer to
             return []
@@ -114,7 +114,7 @@ class Planner:
             states = level.targets[kept]
         return []
 
-    def _expand(self, states: Packed, query: Query, *, is_first: bool) -> _Level:
+    def _expand(self, states: Packed, query: PlanQuery, *, is_first: bool) -> _Level:
         found = self._tracker.successors(states)
         sources = np.repeat(np.arange(len(states)), found.counts)
         instances, targets = found.pick(np.arange(len(sources)))
@@ -136,7 +136,7 @@ class Planner:
         kept = is_goal | (is_allowed & query.usable[instances])
         return _Level(states, sources[kept], instances[kept], keys[kept], targets[kept], is_goal[kept])
 
-    def _is_early_input(self, states: Packed, sources: Positions, instances: Positions, query: Query) -> Mask:
+    def _is_early_input(self, states: Packed, sources: Positions, instances: Positions, query: PlanQuery) -> Mask:
         """Return for each step whether it is an input that comes before the scheduler has replied."""
         is_busy = np.zeros(len(states), bool)
         is_busy |= ~_among(self._situations.phases(states), query.resting_phases).all(axis=1)
@@ -144,7 +144,7 @@ class Planner:
         is_early: Mask = self._is_input[instances] & is_busy[sources]
         return is_early
 
-    def _goal_keys(self, rough: Hashes, sources: Positions, instances: Positions, query: Query) -> Hashes:
+    def _goal_keys(self, rough: Hashes, sources: Positions, instances: Positions, query: PlanQuery) -> Hashes:
         """An input without a subject, such as the start of a loop, concerns each element. Prefer an unsettled key."""
         keys: Hashes = self._salts[instances] ^ rough[sources, self._subjects[instances]]
         is_general = self._is_input[instances] & (self._subjects[instances] == self._situations.scalars_column)
@@ -176,7 +176,7 @@ class Planner:
         hashes: Hashes = mixed(states + self._word_salts).sum(axis=1, dtype=np.uint64)
         return hashes
 
-    def _steps(self, path: list[tuple[_Level, Positions]], last: _Level, position: int) -> list[Step]:
+    def _steps(self, path: list[tuple[_Level, Positions]], last: _Level, position: int) -> list[PlanStep]:
         steps = [self._step(last, position)]
         source = last.sources[position]
         for level, kept in reversed(path):
@@ -184,9 +184,9 @@ class Planner:
             source = level.sources[kept[source]]
         return steps[::-1]
 
-    def _step(self, level: _Level, position: int) -> Step:
+    def _step(self, level: _Level, position: int) -> PlanStep:
         (state,) = state_numbers(level.states[[level.sources[position]]])
-        return Step(state, int(level.instances[position]), int(level.keys[position]))
+        return PlanStep(state, int(level.instances[position]), int(level.keys[position]))
 
 
 def _among(hashes: Hashes, known: Collection[int]) -> Mask:

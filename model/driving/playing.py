@@ -9,10 +9,10 @@ from typing import Any, Final
 
 from model.conform.candidates import BudgetSpent
 from model.driving.failures import Failure, explained
-from model.driving.flaws import Flaw, unshown_reason
-from model.driving.following import Follower, SpecCall
-from model.driving.runs import Kind, Run
-from model.driving.search import Search
+from model.driving.flaws import SoughtViolation, unshown_reason
+from model.driving.following import CounterexampleFollower, SpecCall
+from model.driving.runs import DriverRun, FailureKind
+from model.driving.search import DriverSearch
 from model.driving.shrinking import Shrinker
 from model.driving.vocabulary import call_text
 
@@ -53,9 +53,9 @@ class Played:
     """If the code's steps violate the property in the spec, the cells without which that says nothing of the code."""
 
 
-def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[Played, Failure | None, str]:
+def play(search: DriverSearch, counterexample: Counterexample, inputs: int) -> tuple[Played, Failure | None, str]:
     """Return how the code follows ``counterexample``, and its violation or else why there is no answer."""
-    pursuit = Pursuit(search, counterexample)
+    pursuit = ViolationSearch(search, counterexample)
     steps = len(counterexample.steps)
     reason = f"the code did not violate {counterexample.violated}"
     try:
@@ -71,7 +71,7 @@ def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[P
     other_failure = ""
     with suppress(BudgetSpent):
         if pursuit.others:
-            other_failure = explained(search.words, follower.obstacle or pursuit.others[0]).message
+            other_failure = explained(search.vocabulary, follower.obstacle or pursuit.others[0]).message
     parting = follower.parting
     if follower.obstacle or parting is None or parting >= steps:
         return Played(steps, other_failure=other_failure), None, reason
@@ -79,32 +79,34 @@ def play(search: Search, counterexample: Counterexample, inputs: int) -> tuple[P
     return Played(steps, parting_step=parting + 1, parting_call=call, other_failure=other_failure), None, reason
 
 
-class Pursuit:
+class ViolationSearch:
     """Looks for the flaw of ``counterexample`` at the set of ``search``."""
 
-    def __init__(self, search: Search, counterexample: Counterexample) -> None:
+    def __init__(self, search: DriverSearch, counterexample: Counterexample) -> None:
         self._search: Final = search
-        self._flaw: Final = Flaw(search.words, counterexample.violated, {step[0] for step in counterexample.loop})
+        self._flaw: Final = SoughtViolation(
+            search.vocabulary, counterexample.violated, {step[0] for step in counterexample.loop}
+        )
         search.flaw = self._flaw
         # The code may enter the loop at another point.
-        self.follower: Final = Follower(search, counterexample.steps + counterexample.loop)
-        self.unshown: Final[list[Run]] = []
+        self.follower: Final = CounterexampleFollower(search, counterexample.steps + counterexample.loop)
+        self.unshown: Final[list[DriverRun]] = []
         """The runs whose violation may be only in the spec."""
-        self.others: Final[list[Run]] = []
+        self.others: Final[list[DriverRun]] = []
         """The runs that have failed in another way."""
 
-    def violation(self, inputs: int) -> Run | None:
+    def violation(self, inputs: int) -> DriverRun | None:
         """Return a run that shows the flaw within so many inputs. Raises BudgetSpent."""
         for run in self._failures(inputs):
             if self._flaw.is_shown_by(run):
                 return run
-            (self.unshown if run.kind is Kind.UNSHOWN else self.others).append(run)
+            (self.unshown if run.kind is FailureKind.UNSHOWN else self.others).append(run)
             is_hopeless = len(self.others) == _MOST_OTHER_FAILURES or len(self.unshown) == _MOST_UNSHOWN
-            if is_hopeless or run.kind is Kind.TIMEOUT:
+            if is_hopeless or run.kind is FailureKind.TIMEOUT:
                 break
         return None
 
-    def _failures(self, inputs: int) -> Iterator[Run]:
+    def _failures(self, inputs: int) -> Iterator[DriverRun]:
         """Half of the inputs stay close to the counterexample. The others look for another way to its violation."""
         yield from self.follower.failures(inputs // 2)
         left = inputs - self._search.counts.inputs

@@ -34,10 +34,10 @@ from random import Random
 from typing import Final, NamedTuple
 
 from model.conform.tracking import least_state
-from model.driving.counts import Counts
+from model.driving.counts import RunTotals
 from model.driving.endings import ends_workload
-from model.driving.goals import Goals, Watch
-from model.driving.runs import Rest, Run
+from model.driving.goals import Goals, GoalWatch
+from model.driving.runs import DriverRun, Rest
 from model.driving.vocabulary import Vocabulary
 
 _OFTEN: Final = 10
@@ -79,15 +79,15 @@ class _Rests:
         self.places.update(rest for rest in rests if rest in self.places or len(self.places) < _MOST_RESTS)
 
 
-class Progress:
+class ProgressCheck:
     """Follows the runs of one test."""
 
-    def __init__(self, words: Vocabulary, counts: Counts) -> None:
-        self._words = words
+    def __init__(self, vocabulary: Vocabulary, counts: RunTotals) -> None:
+        self._vocabulary = vocabulary
         self._counts = counts
-        self._goals = Goals(words.tracker)
-        self._actions = [instance.action.name for instance in words.tracker.semantics.instances]
-        self._own = set(self._actions) - set(words.inputs)
+        self._goals = Goals(vocabulary.tracker)
+        self._actions = [instance.action.name for instance in vocabulary.tracker.semantics.instances]
+        self._own = set(self._actions) - set(vocabulary.inputs)
         """What may be steps of the scheduler. An untaken one may also be an event that the driver does not play."""
         self._had_choice = False
         self._unreached = set(self._goals.names)
@@ -97,23 +97,23 @@ class Progress:
         self._rests = _Rests()
         self._dead_ends = _Rests()
 
-    def add(self, run: Run) -> None:
+    def add(self, run: DriverRun) -> None:
         """Learn from a run without a failure."""
         if not self._unreached:
             return
-        watch = Watch(self._goals, self._unreached)
+        watch = GoalWatch(self._goals, self._unreached)
         for candidates, _ in itertools.groupby(run.evidence.visited):
             watch.visit([state for state, _ in candidates])
         self._unreached -= watch.reached
         self._awaited.update(watch.awaited)
-        if not self._words.unobserved:
+        if not self._vocabulary.unobserved:
             self._unaided |= self._reached_by_inputs(run)
         self._had_choice |= run.evidence.had_choice
         self._rests.add(run.evidence.rests)
         self._dead_ends.add([run.dead_end] if run.dead_end else [])
 
-    def _reached_by_inputs(self, run: Run) -> set[str]:
-        watch = Watch(self._goals, self._goals.names - self._unreached - self._unaided)
+    def _reached_by_inputs(self, run: DriverRun) -> set[str]:
+        watch = GoalWatch(self._goals, self._goals.names - self._unreached - self._unaided)
         # Without unobserved actions, each record has one entry in `visited`.
         for record, candidates in zip(run.records, run.evidence.visited, strict=True):
             if any(pattern.action in self._own for pattern in record.patterns):
@@ -123,14 +123,14 @@ class Progress:
 
     def shortfall(self) -> Shortfall | None:
         """Return what keeps the test from being a pass, if anything."""
-        if not self._words.inputs and not self._had_choice:  # the driver replays one run
+        if not self._vocabulary.inputs and not self._had_choice:  # the driver replays one run
             return None
         promised = {name for name in self._unreached if self._awaited[name] >= _OFTEN}
         examples = self._unreached - self._goals.promised
         # A `sometimes` goal may describe a fault or an option. It is excused if the scheduler has achieved another.
         has_achieved = bool(self._goals.names - self._unreached - self._unaided)
         essential = promised if has_achieved else promised | examples
-        taken = {*self._counts.covered, *self._words.unobserved}
+        taken = {*self._counts.covered, *self._vocabulary.unobserved}
         stuck = (way for way in self._exits(promised | examples, taken) if way.goal in essential or not way.enabled)
         for ways in (self._blocked_ways(essential, taken), stuck):
             # A walk may take detours, so blame the way with the fewest actions that no run took.
@@ -147,7 +147,9 @@ class Progress:
         ends = set()
         for action in self._own.intersection(untaken):
             position = way.actions.index(action)
-            if ends_workload(self._words.tracker, way.states[position], way.states[position + 1], may_guess=may_guess):
+            if ends_workload(
+                self._vocabulary.tracker, way.states[position], way.states[position + 1], may_guess=may_guess
+            ):
                 ends.add(action)
         if untaken and untaken[0] in ends:
             return None
@@ -155,7 +157,7 @@ class Progress:
 
     def _blocked_ways(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
         """Yield ways through or to an input that never became possible, or any if the scheduler took no step."""
-        blocked = set(self._words.inputs) - taken - self._counts.acceptance.declined_actions
+        blocked = set(self._vocabulary.inputs) - taken - self._counts.acceptance.declined_actions
         is_inert = taken.isdisjoint(self._own) and not self._counts.has_urgent
         if not blocked and not is_inert:
             return
@@ -174,7 +176,7 @@ class Progress:
         # A driver with urgent actions has said which steps it expects.
         usable = taken if self._counts.has_urgent else taken | self._own
         # One without inputs plays the environment itself, and may have stopped doing so.
-        least = 0 if self._words.inputs else 1
+        least = 0 if self._vocabulary.inputs else 1
         return (
             way for way in self._ways(self._dead_ends, goals, usable) if least <= len(set(way.actions) - taken) <= 1
         )
@@ -190,7 +192,7 @@ class Progress:
         for rest, first in itertools.islice(itertools.cycle(starts), _WALKS):
             state = least_state(rest.candidates)
             ranks = {action: random.random() for action in sorted(usable)}
-            watch = Watch(self._goals, goals)
+            watch = GoalWatch(self._goals, goals)
             watch.visit([state])
             actions = []
             states = [state]
@@ -199,7 +201,7 @@ class Progress:
                 states.append(target)
                 watch.visit([target])
                 if watch.reached:
-                    enabled = {self._actions[instance] for instance in self._words.tracker.targets(target)}
+                    enabled = {self._actions[instance] for instance in self._vocabulary.tracker.targets(target)}
                     goal = min(watch.reached & self._goals.promised or watch.reached)
                     yield _Way(goal, actions, states, enabled)
                     break
@@ -208,15 +210,15 @@ class Progress:
     def _first_steps(self, rest: Rest, usable: set[str]) -> frozenset[int]:
         """Return the scheduler's enabled steps, and inputs such as the start of a loop in which it did nothing."""
         actions = usable & (self._own | rest.without_effect)
-        return self._words.tracker.enabled(rest.candidates, self._words.instances(tuple(sorted(actions))))
+        return self._vocabulary.tracker.enabled(rest.candidates, self._vocabulary.instances(tuple(sorted(actions))))
 
     def _walk(self, state: int, first: frozenset[int], ranks: dict[str, float]) -> Iterator[tuple[str, int]]:
         """Always take the action of the lowest rank that leads to a new state."""
-        usable = self._words.instances(tuple(ranks))
+        usable = self._vocabulary.instances(tuple(ranks))
         allowed = first
         seen = {state}
         while True:
-            targets = self._words.tracker.targets(state)
+            targets = self._vocabulary.tracker.targets(state)
             choices = sorted(instance for instance in targets if instance in allowed and targets[instance] not in seen)
             if not choices:
                 return

@@ -20,6 +20,11 @@ type Call = tuple[str | int | bool | None, ...]
 class Crash(UserError):
     """The driver or its scheduler has raised an error or exited. That is a failure of the run."""
 
+    def __init__(self, message: str, *, origin: str | int | None = None) -> None:
+        super().__init__(message)
+        self.origin = origin
+        """What tells one crash from another: ``FILE:LINE`` of an exception, or the exit status of a process."""
+
 
 class Hang(Crash):
     """It has not answered in time."""

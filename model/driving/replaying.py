@@ -12,10 +12,10 @@ from typing import Final
 
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
-from model.driving.failures import Failure, Saved, explained
+from model.driving.failures import Failure, SavedRun, explained
 from model.driving.flaws import unshown_reason
-from model.driving.runs import Kind, Run
-from model.driving.search import Search
+from model.driving.runs import DriverRun, FailureKind
+from model.driving.search import DriverSearch
 from model.driving.vocabulary import call_text
 
 _LEAST_REPLAYS: Final = 30
@@ -34,7 +34,7 @@ class Replays:
     too few for a pass.
     """
 
-    shown: Run | None = None
+    shown: DriverRun | None = None
     attempts: int = 0
     failed: int = 0
     passed: int = 0
@@ -44,7 +44,7 @@ class Replays:
     failure: Failure | None = None
 
 
-def replayed(search: Search, saved: Saved) -> Replays:
+def replayed(search: DriverSearch, saved: SavedRun) -> Replays:
     """Replay ``saved`` in new processes. Only the first run, and the first that fails, show what the driver prints."""
     found = Replays()
     needed = _LEAST_REPLAYS
@@ -53,17 +53,17 @@ def replayed(search: Search, saved: Saved) -> Replays:
     try:
         while found.attempts < needed * (_ATTEMPTS_PER_REPLAY if found.passed and not found.failed else 1):
             run = _attempt(search, saved, found)
-            if run.kind is Kind.UNSHOWN and not found.failed:
+            if run.kind is FailureKind.UNSHOWN and not found.failed:
                 found.reason = unshown_reason(run)
                 break
-            if run.kind is Kind.TIMEOUT or found.passed == needed:
+            if run.kind is FailureKind.TIMEOUT or found.passed == needed:
                 break
     except BudgetSpent as spent:
         found.reason = str(spent)
     if found.shown:
         search.count(found.shown)
     if found.shown and found.failed:
-        found.failure = explained(search.words, found.shown, attempts=found.attempts, failed=found.failed)
+        found.failure = explained(search.vocabulary, found.shown, attempts=found.attempts, failed=found.failed)
         found.reason = ""
     elif not found.reason:
         assert found.shown
@@ -72,13 +72,13 @@ def replayed(search: Search, saved: Saved) -> Replays:
     return found
 
 
-def _attempt(search: Search, saved: Saved, found: Replays) -> Run:
+def _attempt(search: DriverSearch, saved: SavedRun, found: Replays) -> DriverRun:
     printed = io.StringIO()
     with redirected("stderr", printed) if found.attempts else nullcontext():
         run = search.play(saved.seed, lambda _: saved.inputs, is_fresh=True)
     found.attempts += 1
     found.shown = found.shown or run
-    if run.kind is Kind.UNSHOWN:
+    if run.kind is FailureKind.UNSHOWN:
         return run
     if run.kind:
         if not found.failed:
@@ -92,7 +92,7 @@ def _attempt(search: Search, saved: Saved, found: Replays) -> Run:
     return run
 
 
-def _doubt(saved: Saved, found: Replays, needed: int) -> str:
+def _doubt(saved: SavedRun, found: Replays, needed: int) -> str:
     """Return why replays without a failure are no pass, or ""."""
     assert found.shown
     if not found.passed and found.shown.missing_element:

@@ -26,7 +26,7 @@ from model.results.errors import FileError
 from model.results.trace import Trace
 
 
-class Kind(enum.Enum):
+class FailureKind(enum.Enum):
     """Why a run fails."""
 
     STEP = "forbidden step"
@@ -40,7 +40,7 @@ class Kind(enum.Enum):
     """The spec's run violates the property that is sought, but perhaps only in the spec. No answer has this kind."""
 
     @classmethod
-    def of(cls, error: Crash) -> Kind:
+    def of(cls, error: Crash) -> FailureKind:
         """Return CRASH or TIMEOUT."""
         return cls.TIMEOUT if isinstance(error, Hang) else cls.CRASH
 
@@ -61,7 +61,7 @@ class Rest(NamedTuple):
     """The names of the inputs and events that were sent there, and changed nothing."""
 
 
-class Attempt(NamedTuple):
+class OfferedInput(NamedTuple):
     """An action of the environment that was offered to the driver, and the ``candidates`` at that time."""
 
     call: Call
@@ -70,13 +70,13 @@ class Attempt(NamedTuple):
 
 
 @dataclass
-class Evidence:
+class RunCoverage:
     """What a run has exercised. A test without a failure is a pass only if its runs have exercised enough."""
 
     covered: Counter[str] = field(default_factory=Counter)
     """How often each action was taken."""
     acceptance: Acceptance = field(default_factory=Acceptance)
-    attempts: list[Attempt] = field(default_factory=list)
+    attempts: list[OfferedInput] = field(default_factory=list)
     observations: int = 0
     """How often the driver reported cells of the state after an input."""
     has_urgent: bool = False
@@ -88,7 +88,7 @@ class Evidence:
     rests: list[Rest] = field(default_factory=list)
 
 
-class Ending(NamedTuple):
+class EndlessViolation(NamedTuple):
     """A deadlock or a loop that violates a property. The inputs from ``first_repeated`` on can be repeated."""
 
     trace: Trace
@@ -106,30 +106,30 @@ class _Violation(NamedTuple):
 class _Rejected(Exception):
     """The spec does not allow what the driver has reported."""
 
-    def __init__(self, kind: Kind, detail: str) -> None:
+    def __init__(self, kind: FailureKind, detail: str) -> None:
         super().__init__(kind, detail)
         self.kind = kind
         self.detail = detail
 
 
-class Run:
+class DriverRun:
     """Starts a scheduler, and judges what it does with each input.
 
     If it ``may_decline`` the spec's flaw, no step is urgent, and a violation counts only if the rest of the reply fits
     the spec too. The flaw may be in the effect of a step, and only that rest shows if the code has the same effect.
     """
 
-    def __init__(self, words: Vocabulary, driver: Connection, seed: int, *, may_decline: bool = False) -> None:
+    def __init__(self, vocabulary: Vocabulary, driver: Connection, seed: int, *, may_decline: bool = False) -> None:
         self._may_decline = may_decline
-        self._words = words
-        self._tracker = words.tracker
+        self._vocabulary = vocabulary
+        self._tracker = vocabulary.tracker
         self._driver = driver
         self.seed = seed
 
         # What has happened so far.
         self.exchanges: list[Exchange] = []
         self.records: list[Record] = []
-        self.evidence = Evidence()
+        self.evidence = RunCoverage()
         self.pauses: list[int] = []
         """The position in ``evidence.visited`` of the candidates before each input."""
 
@@ -144,14 +144,15 @@ class Run:
         self._unconfirmed: _Violation | None = None
 
         # Why it has ended, if it has.
-        self.kind: Kind | None = None
+        self.kind: FailureKind | None = None
         self.detail = ""
         """The step, property or error of a failure."""
-        self.ending: Ending | None = None
+        self._crash_origin: str | int | None = None
+        self.ending: EndlessViolation | None = None
         self.whole_log: list[Record] = []
         """If ``records`` were cut at a violation, they and the rest of that reply."""
         self.unshown: list[str] = []
-        """For `Kind.UNSHOWN`, the cells that the driver would have to report."""
+        """For `FailureKind.UNSHOWN`, the cells that the driver would have to report."""
         self.missing_element = ""
         """The element that the scheduler created and the spec lacks, in words. That is no failure."""
 
@@ -164,14 +165,21 @@ class Run:
         return [exchange.input for exchange in self.exchanges]
 
     @property
-    def fault(self) -> tuple[Kind | None, str]:
-        """What shrinking must keep: the kind, with the action, the property or the line of a crash."""
-        return self.kind, "" if self.kind is Kind.VALUE else self.detail.partition("\n")[0].partition(": ")[0]
+    def fault(self) -> tuple[FailureKind | None, str | int | None]:
+        """The identity of the failure: its kind, with the action, the property, or the origin of a crash.
+
+        Shrinking keeps a shorter run only if this is equal, so that it does not slip from one bug to another.
+        """
+        if self.kind in (FailureKind.CRASH, FailureKind.TIMEOUT):
+            return self.kind, self._crash_origin
+        if self.kind is FailureKind.VALUE:  # the detail has the value and its element, which may change
+            return self.kind, None
+        return self.kind, self.detail
 
     @property
     def is_error_in_spec(self) -> bool:
         """Whether it has failed at a step that is enabled, and so only by a fault such as a value out of range."""
-        if self.kind is not Kind.STEP:
+        if self.kind is not FailureKind.STEP:
             return False
         return bool(self._tracker.enabled(self.candidates, self._tracker.instances(self.records[-1].patterns)))
 
@@ -189,15 +197,15 @@ class Run:
         with self._ending_on_error():
             self._exchange(call)
 
-    def end_in(self, ending: Ending, violated: str, length: int) -> None:
+    def end_in(self, ending: EndlessViolation, violated: str, length: int) -> None:
         """Fail because the run could go on like this forever. Only ``length`` inputs are needed to see that."""
         del self.exchanges[length:]
         self.ending = ending
-        self._fail(Kind.PROPERTY, violated)
+        self._fail(FailureKind.PROPERTY, violated)
 
     def doubt(self, unshown: list[str]) -> None:
         """Take back the violation, because it rests on these cells."""
-        self.kind = Kind.UNSHOWN
+        self.kind = FailureKind.UNSHOWN
         self.unshown = unshown
 
     @contextmanager
@@ -210,9 +218,10 @@ class Run:
             self.missing_element = str(error)
             self.offers = []
         except Crash as error:
-            self._fail(Kind.of(error), str(error))
+            self._crash_origin = error.origin
+            self._fail(FailureKind.of(error), str(error))
         except FileError as error:  # the reply has a value that the spec does not know
-            self._fail(Kind.VALUE, str(error))
+            self._fail(FailureKind.VALUE, str(error))
         if self._unconfirmed and (self.kind is None or self.is_error_in_spec):
             self._end_at(self._unconfirmed)
 
@@ -222,9 +231,9 @@ class Run:
         if self.exchanges:
             del self.exchanges[-1].steps[violation.steps :]
         self.missing_element = ""
-        self._fail(Kind.PROPERTY, violation.name)
+        self._fail(FailureKind.PROPERTY, violation.name)
 
-    def _fail(self, kind: Kind, detail: str) -> None:
+    def _fail(self, kind: FailureKind, detail: str) -> None:
         self.kind = kind
         self.detail = detail
         self.offers = []
@@ -241,12 +250,12 @@ class Run:
 
     def _exchange(self, call: Call) -> None:
         # An event, such as a clock tick, is no action of the spec, although it may have the name of one that it causes.
-        is_action = call[0] in self._words.inputs
+        is_action = call[0] in self._vocabulary.inputs
         before = self.candidates
         self.exchanges.append(Exchange(call))  # first, so that the run has the input if the scheduler crashes
         reply = self._driver.perform(call)
         if is_action:
-            self.evidence.attempts.append(Attempt(call, before, is_applied=not reply.declined))
+            self.evidence.attempts.append(OfferedInput(call, before, is_applied=not reply.declined))
         if reply.declined:
             self.exchanges.pop()
             self.offers.remove(call)
@@ -268,8 +277,11 @@ class Run:
         self._note_rest(call, before)
 
     def _update_offers(self, reply: Reply) -> None:
-        enabled = self._tracker.enabled(self.candidates, self._words.instances(self._words.inputs))
-        self.offers = [*(self._words.calls[instance] for instance in sorted(enabled)), *self._words.events(reply)]
+        enabled = self._tracker.enabled(self.candidates, self._vocabulary.instances(self._vocabulary.inputs))
+        self.offers = [
+            *(self._vocabulary.calls[instance] for instance in sorted(enabled)),
+            *self._vocabulary.events(reply),
+        ]
         self.evidence.had_choice |= len(self.offers) > 1
 
     def _note_rest(self, call: Call, before: Candidates) -> None:
@@ -279,7 +291,7 @@ class Run:
         else:
             self._without_effect.clear()
         tried = frozenset(earlier[0] for earlier in self._without_effect)
-        events = {offer[0] for offer in self.offers if offer[0] not in self._words.inputs}
+        events = {offer[0] for offer in self.offers if offer[0] not in self._vocabulary.inputs}
         if events <= tried:
             self.evidence.rests.append(Rest(self.candidates, tried))
 
@@ -297,7 +309,7 @@ class Run:
             self._judge_step(item)
 
     def _judge_step(self, call: Call, *, at_once: bool = False) -> None:
-        patterns, instances = self._words.step(call)
+        patterns, instances = self._vocabulary.step(call)
         before = self._candidates_before_record(at_once)
         after = self._tracker.after(before, instances)
         if after and len(patterns) > 1:
@@ -305,13 +317,13 @@ class Run:
             patterns = tuple(
                 pattern
                 for pattern in patterns
-                if self._tracker.after(before, instances & self._words.instances((pattern.action,)))
+                if self._tracker.after(before, instances & self._vocabulary.instances((pattern.action,)))
             )
         self.evidence.covered.update(pattern.action for pattern in patterns)
-        self._advance(Record("", patterns, at_once=at_once), after, Kind.STEP, str(call[0]))
+        self._advance(Record("", patterns, at_once=at_once), after, FailureKind.STEP, str(call[0]))
 
     def _judge_observation(self, observed: Mapping[str, object], *, at_once: bool = False) -> None:
-        cells = self._words.cells(observed)
+        cells = self._vocabulary.cells(observed)
         if cells and self.exchanges:
             self.evidence.observations += 1
         after: Candidates = frozenset()
@@ -321,33 +333,33 @@ class Run:
             # A set or a reference may hold an element that the spec lacks. That explains an unknown value as well as
             # a different state, and is then the reason why the run ends.
             if not after:
-                self._words.growth.check_text(repr(list(cells.values())))
-        self._advance(Record("", state=cells, at_once=at_once), after, Kind.STATE)
+                self._vocabulary.growth.check_text(repr(list(cells.values())))
+        self._advance(Record("", state=cells, at_once=at_once), after, FailureKind.STATE)
 
     def _judge_disabled(self, call: Call) -> None:
         if self._may_decline:
             return
         self.evidence.has_urgent = True
-        patterns, instances = self._words.step(call)
+        patterns, instances = self._vocabulary.step(call)
         after = self._tracker.disabling(self.candidates, instances)
-        self._advance(Record("", disabled=patterns, at_once=True), after, Kind.URGENT)
+        self._advance(Record("", disabled=patterns, at_once=True), after, FailureKind.URGENT)
 
     def _candidates_before_record(self, at_once: bool) -> Candidates:
         """Return the candidates, with all that unobserved steps can have led to since the last record."""
-        if at_once or not self._words.unobserved:
+        if at_once or not self._vocabulary.unobserved:
             return self.candidates
         reachable = self._tracker.closed(self.candidates)
         self.evidence.visited.append(reachable)
         return reachable
 
-    def _advance(self, record: Record, after: Candidates, failure: Kind, detail: str = "") -> None:
+    def _advance(self, record: Record, after: Candidates, failure: FailureKind, detail: str = "") -> None:
         """Log the record, and go on with the candidates that explain it. If there are none, fail with ``failure``."""
         self.records.append(record)
         if not after:
             raise _Rejected(failure, detail)
         if (violated := violated_in_all(after)) and not self._unconfirmed:
             if not self._may_decline:
-                raise _Rejected(Kind.PROPERTY, min(violated))
+                raise _Rejected(FailureKind.PROPERTY, min(violated))
             steps = self.exchanges[-1].steps if self.exchanges else []
             self._unconfirmed = _Violation(min(violated), len(self.records), len(steps))
         self.candidates = after

@@ -12,8 +12,8 @@ from typing import Final
 from model.conform.candidates import BudgetSpent
 from model.driving.failures import Failure, explained
 from model.driving.protocol import Call
-from model.driving.runs import Kind, Run
-from model.driving.search import Search
+from model.driving.runs import DriverRun, FailureKind
+from model.driving.search import DriverSearch
 
 _SHRINK_INPUTS: Final = 10_000
 _PROCESS_COST: Final = 50
@@ -33,8 +33,8 @@ class Shrinker:
     ``best`` is the shortest failing run so far. It has failed again in ``failed`` of ``attempts`` new processes.
     """
 
-    search: Search
-    best: Run
+    search: DriverSearch
+    best: DriverRun
     is_fresh: bool
     is_minimal: bool = False
     attempts: int = 0
@@ -43,10 +43,10 @@ class Shrinker:
     _left: int = 0
 
     @classmethod
-    def of(cls, search: Search, failure: Run) -> Shrinker:
+    def of(cls, search: DriverSearch, failure: DriverRun) -> Shrinker:
         """Shrink ``failure`` as far as the time limit allows."""
         shrinker = cls(search, failure, search.is_isolated)
-        if failure.kind is Kind.TIMEOUT:  # each attempt would take as long again
+        if failure.kind is FailureKind.TIMEOUT:  # each attempt would take as long again
             return shrinker
         with suppress(BudgetSpent):
             shrinker._shrink()
@@ -63,7 +63,7 @@ class Shrinker:
 
     def failure(self) -> Failure:
         """Explain the shortest run."""
-        return explained(self.search.words, self.best, self.is_minimal, self.attempts, self.failed)
+        return explained(self.search.vocabulary, self.best, self.is_minimal, self.attempts, self.failed)
 
     def _shrink(self) -> None:
         if 0 < self.failed < self.attempts:
@@ -84,8 +84,8 @@ class Shrinker:
         while self.attempts < (_FIRST_ATTEMPTS if self.failed == self.attempts else _ATTEMPTS):
             run = self.search.play(self.best.seed, lambda _: inputs, is_fresh=True)
             self.attempts += 1
-            self.failed += run.kind not in (None, Kind.UNSHOWN)
-            if run.kind is Kind.TIMEOUT:
+            self.failed += run.kind not in (None, FailureKind.UNSHOWN)
+            if run.kind is FailureKind.TIMEOUT:
                 return
 
     def _remove_elements(self) -> None:
@@ -114,7 +114,7 @@ class Shrinker:
                 break
             run = self.search.play(self.best.seed, lambda _: inputs, is_fresh=self.is_fresh)
             self._left -= 1 + len(run.exchanges) + (_PROCESS_COST if self.is_fresh else 0)
-            if run.kind is Kind.TIMEOUT:
+            if run.kind is FailureKind.TIMEOUT:
                 self._left = 0
             if run.fault == self.best.fault:
                 self.best = run

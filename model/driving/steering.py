@@ -18,7 +18,7 @@ These words are used below:
 - In *round* n, each key is to be sent n times. The next round begins when no goal is in reach of the initial state.
 - An *event* is an input that is no action of the spec, such as a clock tick. No plan has events. Where a plan begins
   with a step of the scheduler, we send the event that has most often caused that step.
-- An *instance* is an action with its arguments, as a number. ``words.calls`` has those that are inputs.
+- An *instance* is an action with its arguments, as a number. ``vocabulary.calls`` has those that are inputs.
 
 Steering only chooses among the inputs that the spec enables. A mistake here makes a test weaker, but never wrong.
 """
@@ -32,10 +32,10 @@ from random import Random
 from typing import Final
 
 from model.conform.tracking import Candidates
-from model.driving.counts import Counts
-from model.driving.planning import Mask, Planner, Query, Step
+from model.driving.counts import RunTotals
+from model.driving.planning import Mask, Planner, PlanQuery, PlanStep
 from model.driving.protocol import Call
-from model.driving.runs import Run
+from model.driving.runs import DriverRun
 from model.driving.setbacks import Setbacks
 from model.driving.situations import Situations
 from model.driving.vocabulary import Vocabulary
@@ -55,13 +55,13 @@ _TIMES_TAKEN: Final = 2
 class Steering:
     """Learns from all runs, and chooses the inputs of some. Round n tests each situation n times."""
 
-    def __init__(self, words: Vocabulary, situations: Situations, counts: Counts, random: Random) -> None:
-        self._words = words
+    def __init__(self, vocabulary: Vocabulary, situations: Situations, counts: RunTotals, random: Random) -> None:
+        self._vocabulary = vocabulary
         self._random = random
         self._situations = situations
         self._counts = counts
-        self._planner = Planner(words, self._situations, random.getrandbits(32))
-        self._actions = [each.action.name for each in words.tracker.semantics.instances]
+        self._planner = Planner(vocabulary, self._situations, random.getrandbits(32))
+        self._actions = [each.action.name for each in vocabulary.tracker.semantics.instances]
         """By instance."""
         self._action_names = tuple(dict.fromkeys(self._actions))
         self._mask = functools.lru_cache(100)(self._mask_of)
@@ -94,7 +94,7 @@ class Steering:
         """The work that planning may still do. Each input of the test earns some."""
         return _WORK_PER_INPUT * self._counts.inputs - self._planner.work
 
-    def note(self, run: Run, before: Candidates, call: Call, *, is_declined: bool) -> None:
+    def note(self, run: DriverRun, before: Candidates, call: Call, *, is_declined: bool) -> None:
         """Learn from the latest input of any run."""
         keys = self._situations.keys(call, before)
         if len(self._sent) < _MOST_KEYS:
@@ -110,15 +110,15 @@ class Steering:
         actions = _reported(run)
         if any(0 < self._times_taken(action, run) <= actions.count(action) for action in actions):
             self._setbacks.forgive_actions()  # plans may now use this new action, and get further
-        if call[0] not in self._words.inputs:
+        if call[0] not in self._vocabulary.inputs:
             self._events[call[0]] += 1
             self._effects.update((call[0], action) for action in actions)
             self._effects[call[0], None] += bool(actions)
 
-    def inputs(self, run: Run) -> Iterator[Call]:
+    def inputs(self, run: DriverRun) -> Iterator[Call]:
         """Yield inputs until no goal is in reach. The caller sends and notes each before it asks for the next."""
         seeks_actions = self._random.random() < 0.5
-        plan: list[Step] = []
+        plan: list[PlanStep] = []
         for _ in range(_RUN_LENGTH):
             if not run.offers or self._allowance < -_OVERDRAFT:
                 return
@@ -143,7 +143,7 @@ class Steering:
                     self._begin_round()
                 return
 
-    def _renewed(self, old: list[Step], run: Run, rare: tuple[str, ...]) -> list[Step]:
+    def _renewed(self, old: list[PlanStep], run: DriverRun, rare: tuple[str, ...]) -> list[PlanStep]:
         """Return the rest of the plan if the run is still on it, or else a new plan."""
         first = self._possible_steps(run)
         new = old[self._position(old, run, first) :]
@@ -153,39 +153,39 @@ class Steering:
             self._note_setback(old, run)
         return new
 
-    def _position(self, plan: list[Step], run: Run, possible: Mask) -> int:
+    def _position(self, plan: list[PlanStep], run: DriverRun, possible: Mask) -> int:
         """Return the position of the last step that can come next, or the plan's length if the run has left it."""
         states = {state for state, _ in run.candidates}
         positions = (at for at, step in enumerate(plan) if step.state in states and possible[step.instance])
         return max(positions, default=len(plan))
 
-    def _waiting_event(self, run: Run) -> Call | None:
+    def _waiting_event(self, run: DriverRun) -> Call | None:
         """At times, return an event after a reply that lacked a step. That step may need time to pass."""
         events = self._offered_events(run) if self._is_overdue else []
         self._is_overdue = False
         return self._random.choice(events) if events and self._random.random() < 0.5 else None
 
-    def _is_done(self, plan: list[Step], run: Run) -> bool:
+    def _is_done(self, plan: list[PlanStep], run: DriverRun) -> bool:
         """Whether the goal was the latest input, or is in its reply."""
-        if plan[-1].instance in self._words.calls:
+        if plan[-1].instance in self._vocabulary.calls:
             return len(plan) == 1
         return self._actions[plan[-1].instance] in _reported(run)
 
-    def _search(self, run: Run, first: Mask, rare: tuple[str, ...]) -> list[Step]:
+    def _search(self, run: DriverRun, first: Mask, rare: tuple[str, ...]) -> list[PlanStep]:
         """Return a plan for one of the ``rare`` actions, or without those for an input whose key is not settled.
 
         It relies only on actions that the scheduler has been seen to take. It is empty if none was found.
         """
-        words = self._words
+        vocabulary = self._vocabulary
         seen = tuple(action for action in self._action_names if self._times_taken(action, run))
-        query = Query(
+        query = PlanQuery(
             sources={state for state, _ in run.candidates},
             first=first,
-            usable=self._mask((*words.inputs, *words.unobserved, *seen)),
-            wanted=self._mask(rare or words.inputs),
+            usable=self._mask((*vocabulary.inputs, *vocabulary.unobserved, *seen)),
+            wanted=self._mask(rare or vocabulary.inputs),
             settled=() if rare else self._settled,
             avoided=self._setbacks.avoided,
-            urgent=self._mask(words.urgent),
+            urgent=self._mask(vocabulary.urgent),
             resting_phases=self._resting_phases,
         )
         plan = self._planner.plan(query)
@@ -193,15 +193,15 @@ class Steering:
             self._setbacks.add_failed_search(rare)
         return plan
 
-    def _possible_steps(self, run: Run) -> Mask:
+    def _possible_steps(self, run: DriverRun) -> Mask:
         """Return the inputs on offer. If there is an event, it may also cause any step of the scheduler."""
         offers = set(run.offers)
-        possible = self._planner.mask([instance for instance, call in self._words.calls.items() if call in offers])
-        return possible | ~self._mask(self._words.inputs) if self._offered_events(run) else possible
+        possible = self._planner.mask([instance for instance, call in self._vocabulary.calls.items() if call in offers])
+        return possible | ~self._mask(self._vocabulary.inputs) if self._offered_events(run) else possible
 
-    def _next_input(self, plan: list[Step], run: Run) -> Call:
+    def _next_input(self, plan: list[PlanStep], run: DriverRun) -> Call:
         """Return the plan's first step if it is an input, and otherwise an event that may cause that step."""
-        if call := self._words.calls.get(plan[0].instance):
+        if call := self._vocabulary.calls.get(plan[0].instance):
             return call
         action = self._actions[self._expected(plan)[0].instance]
         effect = action if self._times_taken(action, run) else None
@@ -210,18 +210,18 @@ class Steering:
         chances = [(self._effects[event[0], effect] + 0.1) / (self._events[event[0]] + 1) for event in events]
         return self._random.choices(events, chances)[0]
 
-    def _expected(self, plan: list[Step]) -> list[Step]:
+    def _expected(self, plan: list[PlanStep]) -> list[PlanStep]:
         """Return the scheduler's steps in the next reply. Those that the driver reports come first."""
-        own = plan[1:] if plan[0].instance in self._words.calls else plan
-        end = next((at for at, step in enumerate(own) if step.instance in self._words.calls), len(own))
-        return sorted(own[:end], key=lambda step: self._actions[step.instance] in self._words.unobserved)
+        own = plan[1:] if plan[0].instance in self._vocabulary.calls else plan
+        end = next((at for at, step in enumerate(own) if step.instance in self._vocabulary.calls), len(own))
+        return sorted(own[:end], key=lambda step: self._actions[step.instance] in self._vocabulary.unobserved)
 
-    def _note_setback(self, plan: list[Step], run: Run) -> None:
+    def _note_setback(self, plan: list[PlanStep], run: DriverRun) -> None:
         """The latest reply has not brought the goal closer. Blame the first step that failed, or else the goal."""
         reported = _reported(run)
         lacking = [step for step in self._expected(plan) if self._actions[step.instance] not in reported]
-        later_inputs = [step for step in plan[1:-1] if step.instance in self._words.calls]
-        if lacking and (lacking[0] is plan[0] or self._actions[lacking[0].instance] not in self._words.unobserved):
+        later_inputs = [step for step in plan[1:-1] if step.instance in self._vocabulary.calls]
+        if lacking and (lacking[0] is plan[0] or self._actions[lacking[0].instance] not in self._vocabulary.unobserved):
             self._setbacks.miss_on_the_way(lacking[0].key)
             self._is_overdue = True
         elif later_inputs and not self._is_offered(later_inputs[0], run):
@@ -230,14 +230,14 @@ class Steering:
             self._settled.add(plan[-1].key)
         self._setbacks.add(self._actions[plan[-1].instance])
 
-    def _is_offered(self, step: Step, run: Run) -> bool:
+    def _is_offered(self, step: PlanStep, run: DriverRun) -> bool:
         """Whether the input is on offer in its planned situation. One without a subject fits any situation."""
-        call = self._words.calls[step.instance]
+        call = self._vocabulary.calls[step.instance]
         if not self._situations.has_subject(call):
             return True
         return call in run.offers and step.key == self._situations.key(call, run.candidates)
 
-    def _note_expected_steps(self, plan: list[Step], run: Run) -> None:
+    def _note_expected_steps(self, plan: list[PlanStep], run: DriverRun) -> None:
         """Forget the earlier misses of each planned step that the latest reply has."""
         reported = _reported(run)
         for step in self._expected(plan):
@@ -248,34 +248,34 @@ class Steering:
         self._setbacks.begin_round()
         self._settled = {key for key, count in self._sent.items() if count >= self.round}
 
-    def _rare_actions(self, run: Run) -> tuple[str, ...]:
+    def _rare_actions(self, run: DriverRun) -> tuple[str, ...]:
         return tuple(
             action
             for action in self._action_names
-            if action not in self._words.unobserved
+            if action not in self._vocabulary.unobserved
             and self._times_taken(action, run) < _TIMES_TAKEN * self.round
             and not self._setbacks.is_given_up(action)
         )
 
-    def _untested_offers(self, run: Run) -> list[Call]:
+    def _untested_offers(self, run: DriverRun) -> list[Call]:
         """Return the offers that are new in this situation. Events come first, because no plan leads to them."""
         untested = [call for call in run.offers if self._times_sent(call, run) < self.round]
-        return [call for call in untested if call[0] not in self._words.inputs] or untested
+        return [call for call in untested if call[0] not in self._vocabulary.inputs] or untested
 
-    def _times_sent(self, call: Call, run: Run) -> int:
+    def _times_sent(self, call: Call, run: DriverRun) -> int:
         return min(self._sent[key] for key in self._situations.keys(call, run.candidates))
 
-    def _offered_events(self, run: Run) -> list[Call]:
-        return [call for call in run.offers if call[0] not in self._words.inputs]
+    def _offered_events(self, run: DriverRun) -> list[Call]:
+        return [call for call in run.offers if call[0] not in self._vocabulary.inputs]
 
-    def _times_taken(self, action: str, run: Run) -> int:
+    def _times_taken(self, action: str, run: DriverRun) -> int:
         return self._counts.covered[action] + run.evidence.covered[action]
 
     def _mask_of(self, actions: tuple[str, ...]) -> Mask:
-        return self._planner.mask(self._words.instances(actions))
+        return self._planner.mask(self._vocabulary.instances(actions))
 
 
-def _reported(run: Run) -> list[str]:
+def _reported(run: DriverRun) -> list[str]:
     """Return the actions in the latest reply, with both alternatives of ``a|b``."""
     steps = run.exchanges[-1].steps if run.exchanges else []
     return [action for step in steps for action in str(step[0]).split("|")]

@@ -36,14 +36,16 @@ _MOST_COMBINATIONS: Final = 2_000
 """The interpreter judges so many states in about a second. With more, too much is unknown to accuse the code."""
 
 
-def unshown_cells(words: Vocabulary, name: str, records: Sequence[Record], trace: Trace | None = None) -> list[str]:
+def unshown_cells(
+    vocabulary: Vocabulary, name: str, records: Sequence[Record], trace: Trace | None = None
+) -> list[str]:
     """Return the cells that the driver must still report to show that the property ``name`` is violated, if any.
 
     The ``records`` end with an observation at or after the violation. For a deadlock or a loop, ``trace`` is its run.
     """
-    trace = trace or words.tracker.conform(records).run
+    trace = trace or vocabulary.tracker.conform(records).run
     assert trace is not None, "the spec allows these records"
-    run = _SpecRun(words, trace, _last_observed(records))
+    run = _SpecRun(vocabulary, trace, _last_observed(records))
     found = [run.unshown(name, position) for position in run.violations(name)]
     return min(found, key=len, default=[])
 
@@ -60,19 +62,19 @@ class _SpecRun:
     A cell is a position in a state, and ``self._steps[n]`` leads to ``self._states[n + 1]``.
     """
 
-    def __init__(self, words: Vocabulary, trace: Trace, observed: Collection[str]) -> None:
-        self._words: Final = words
-        self._semantics: Final = words.tracker.semantics
-        self._machine: Final = words.machine
+    def __init__(self, vocabulary: Vocabulary, trace: Trace, observed: Collection[str]) -> None:
+        self._vocabulary: Final = vocabulary
+        self._semantics: Final = vocabulary.tracker.semantics
+        self._machine: Final = vocabulary.machine
         states, numbers = self._semantics.run_of(trace)
         self._states: Final = states
         self._steps: Final = [self._semantics.instances[number] for number in numbers]
         self._loop_start: Final = trace.loop_start
-        self._observed: Final = {cell for name in observed for cell in words.tracker.cells_by_name[name]}
+        self._observed: Final = {cell for name in observed for cell in vocabulary.tracker.cells_by_name[name]}
 
     def violations(self, name: str) -> list[int]:
         """The positions of the first and the last state that violate the property. An ending has only its last."""
-        claim = self._words.tracker.properties.get(name)
+        claim = self._vocabulary.tracker.properties.get(name)
         if claim is None or not claim.kind.is_universal:
             return [len(self._steps)]
         positions = range(1 if claim.kind is PropertyKind.STEP else 0, len(self._states))
@@ -96,16 +98,18 @@ class _SpecRun:
             is_too_open = math.prod(map(len, possible.values())) > _MOST_COMBINATIONS
             if is_too_open or any(map(is_cured, _combinations(state, possible))):
                 deciding = list(possible)
-        return [name for name, cells in self._words.tracker.cells_by_name.items() if not cells.isdisjoint(deciding)]
+        return [
+            name for name, cells in self._vocabulary.tracker.cells_by_name.items() if not cells.isdisjoint(deciding)
+        ]
 
     # ---- what the property asks of a state
 
     def _claim(self, name: str, position: int) -> tuple[list[Expr], Callable[[State], bool]]:
         """The conditions that the violation reads, and whether another state at ``position`` would be free of it."""
         if name == DEADLOCK_FREE:
-            guards = [action.guard for action in self._machine.actions if action.name in self._words.inputs]
+            guards = [action.guard for action in self._machine.actions if action.name in self._vocabulary.inputs]
             return [*guards, *(terminal.condition for terminal in self._machine.terminals)], self._is_not_stuck
-        claim = self._words.tracker.properties[name]
+        claim = self._vocabulary.tracker.properties[name]
         if claim.kind.is_universal:
             return [claim.condition], functools.partial(self._holds, claim, position)
         missed = self._missed_goals(claim, self._states[position])
@@ -118,7 +122,7 @@ class _SpecRun:
 
     def _is_not_stuck(self, state: State) -> bool:
         """The code has shown that it takes no step of its own. But it never got the inputs that the spec disables."""
-        inputs = (self._semantics.instances[number] for number in self._words.calls)
+        inputs = (self._semantics.instances[number] for number in self._vocabulary.calls)
         return self._semantics.is_terminal(state) or any(self._semantics.is_enabled(step, state) for step in inputs)
 
     def _missed_goals(self, claim: Property, state: State) -> set[tuple[int, ...]]:
@@ -159,7 +163,7 @@ class _SpecRun:
     def _moved_by(self, position: int) -> set[int]:
         """The cells that the step at ``position`` changes to a value with which it could not have happened."""
         step, before, after = self._steps[position], self._states[position], self._states[position + 1]
-        if step.action.name in self._words.unobserved:
+        if step.action.name in self._vocabulary.unobserved:
             return set()
         changed = (cell for cell, value in enumerate(after) if value != before[cell])
         return {
@@ -169,7 +173,7 @@ class _SpecRun:
     def _repeated_cells(self) -> set[int]:
         """The cells that the steps of the loop move, if the code takes one of those steps by itself."""
         loop = range(0) if self._loop_start is None else range(self._loop_start, len(self._steps))
-        sent_or_hidden = {*self._words.inputs, *self._words.unobserved}
+        sent_or_hidden = {*self._vocabulary.inputs, *self._vocabulary.unobserved}
         if all(self._steps[position].action.name in sent_or_hidden for position in loop):
             return set()
         return {cell for position in loop for cell in self._moved_by(position)}

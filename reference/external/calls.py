@@ -36,7 +36,8 @@ def call_user_code[T](
         place = f", and was stopped at {user_line(error)}" if error.was_running else ""
         raise PolicyTimeout(f"the {kind} {policy} did not answer in {seconds:g} s{place}{hint}") from None
     except BaseException as error:
-        raise PolicyError(f"the {kind} {policy} crashed at {user_line(error)}: {describe(error)}") from error
+        line = user_line(error)
+        raise PolicyError(f"the {kind} {policy} crashed at {line}: {describe(error)}", origin=line) from error
 
 
 def load_user_code(file: str, run: Callable[[], object], seconds: float, hint: str) -> None:

@@ -7,7 +7,7 @@ input after another:
     connection.start(seed=7, seconds=10)                # Reply(inputs=("submit", "finish"))
     connection.perform(("submit", "app1"), seconds=10)  # Reply(steps=[("allocate", "app1", "node1")])
 
-There is one `Connection` for each place in which the driver can run:
+There is one `GuardedDriver` for each place in which the driver can run:
 
     _Local    a class in this process
     _InFile   a class in a file, which another process imports. A `_Local` runs there, and this class forwards to it.
@@ -37,11 +37,11 @@ from gangproof.runtime.refusals import is_deliberate
 from reference.errors import InputError, shorten
 from reference.external.calls import call_user_code
 from reference.external.errors import PolicyError, PolicyTimeout, describe, user_line
-from reference.external.files import Hosted, Remote, UserFile
+from reference.external.files import HostedObject, Remote, UserFile
 from reference.external.guard import parse_timeout
 from reference.external.instance import parameters_of, portable
 from reference.external.misnamed import misnamed_member
-from reference.external.program import Process, Program
+from reference.external.program import Program, ProgramProcess
 from reference.external.results import BadOutput
 from reference.external.threads import ThreadWatch
 from reference.framework.options import check_names
@@ -55,7 +55,7 @@ _HINT: Final = "; the option timeout=SECONDS allows more"
 _SCALARS: Final = frozenset({str, int, bool, type(None)})
 
 
-class Reply(msgspec.Struct, forbid_unknown_fields=True):
+class DriverReply(msgspec.Struct, forbid_unknown_fields=True):
     """What a driver says after its start, or after an input. Go writes an empty slice as null."""
 
     steps: list[Call | dict[str, Any]] | None = None
@@ -79,22 +79,22 @@ class Signature(NamedTuple):
     receives_all: bool
 
 
-class Connection(Protocol):
+class GuardedDriver(Protocol):
     """Runs one scheduler after another. Calls raise PolicyError for a crash or a hang, and InputError for misuse."""
 
     seconds: float
     """The timeout of a call."""
 
-    def start(self, seed: int, seconds: float) -> Reply:
+    def start(self, seed: int, seconds: float) -> DriverReply:
         """Begin a run with a new scheduler, within ``seconds``."""
 
-    def perform(self, call: Call, seconds: float) -> Reply:
+    def perform(self, call: Call, seconds: float) -> DriverReply:
         """Apply one input, within ``seconds``."""
 
     def signature(self) -> Signature:
         """Return which parameters of the spec the driver receives."""
 
-    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> GuardedDriver:
         """Return a connection to a new process if the driver has its own, with these or the same ``parameters``."""
 
     def close(self) -> None:
@@ -108,7 +108,7 @@ def name_of(driver: object) -> str:
 
 def connect(
     driver: str | Callable[..., object], parameters: Mapping[str, object], options: Mapping[str, object]
-) -> Connection:
+) -> GuardedDriver:
     """Return a connection that gives each scheduler the spec's ``parameters``, and ``options``. Raises InputError."""
     name, own = name_of(driver), dict(options)
     seconds = parse_timeout(own.pop("timeout", _DEFAULT_SECONDS))
@@ -120,7 +120,7 @@ def connect(
     if driver.startswith(EXEC):
         return _Piped(name, parameters, own, seconds, Program.parse(driver.removeprefix(EXEC)))
     file, _, attribute = (driver, "", "Driver") if driver.endswith(".py") else driver.rpartition(":")
-    hosted = Hosted(UserFile(file, "driver"), partial(_find, file, attribute))
+    hosted = HostedObject(UserFile(file, "driver"), partial(_find, file, attribute))
     return _InFile(name, parameters, own, seconds, hosted)
 
 
@@ -166,7 +166,7 @@ class _Local:
         self._driver: Any = None
         self._is_first_run = True
 
-    def start(self, seed: int, seconds: float) -> Reply:
+    def start(self, seed: int, seconds: float) -> DriverReply:
         def create() -> dict[str, object]:
             random.seed(seed)
             self._discard_driver()
@@ -186,7 +186,7 @@ class _Local:
 
         return self._reply(create, seconds)
 
-    def perform(self, call: Call, seconds: float) -> Reply:
+    def perform(self, call: Call, seconds: float) -> DriverReply:
         def apply() -> dict[str, object]:
             steps = self._driver.perform(*call)
             return {"declined": True} if steps is NotImplemented else {"steps": _plain(steps)}
@@ -210,7 +210,7 @@ class _Local:
         found = {name: getattr(driver, name) for name in names if hasattr(type(driver), name) or hasattr(driver, name)}
         return {name: _plain(each() if callable(each) else each) for name, each in found.items()}
 
-    def _reply(self, call: Callable[[], dict[str, object]], seconds: float) -> Reply:
+    def _reply(self, call: Callable[[], dict[str, object]], seconds: float) -> DriverReply:
         """Run ``call`` under the guards, add what the driver reports after every call, and check the shapes."""
         threads = self._threads = self._threads or ThreadWatch(self._innocent)
 
@@ -229,7 +229,7 @@ class _Local:
                 "None", f"{_SHAPES['observed']}, or {{}} if it has none; is a return missing?", where=where
             )
         try:
-            return msgspec.convert(fields, Reply)
+            return msgspec.convert(fields, DriverReply)
         except msgspec.ValidationError as error:
             key = next(each for each in fields if f"$.{each}" in str(error))
             where = f"the driver {self._name}: {'the result of perform' if key == 'steps' else key}"
@@ -240,7 +240,7 @@ class _Local:
     def signature(self) -> Signature:
         return self._signature
 
-    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> GuardedDriver:
         parameters = parameters or self._parameters
         return _Local(self._name, parameters, self._options, self.seconds, self._make, self._innocent)
 
@@ -289,22 +289,22 @@ class _InFile:
         parameters: Mapping[str, object],
         options: Mapping[str, object],
         seconds: float,
-        hosted: Hosted,
+        hosted: HostedObject,
     ) -> None:
         self._name, self._parameters, self._options = name, parameters, options
         self.seconds, self._hosted = seconds, hosted
         self._create = partial(_Local, name, portable(parameters), portable(options), seconds)
         self._remote: Remote[_Local] = hosted.create(name, self._create)
 
-    def start(self, seed: int, seconds: float) -> Reply:
+    def start(self, seed: int, seconds: float) -> DriverReply:
         return self._call("start", seed, seconds)
 
-    def perform(self, call: Call, seconds: float) -> Reply:
+    def perform(self, call: Call, seconds: float) -> DriverReply:
         return self._call("perform", call, seconds)
 
-    def _call(self, method: str, argument: object, seconds: float) -> Reply:
+    def _call(self, method: str, argument: object, seconds: float) -> DriverReply:
         try:
-            reply: Reply = self._remote.call(operator.methodcaller(method, argument, seconds), seconds, _HINT)
+            reply: DriverReply = self._remote.call(operator.methodcaller(method, argument, seconds), seconds, _HINT)
         except PolicyError:
             self._remote = self._hosted.create(self._name, self._create)  # its process may have ended
             raise
@@ -313,7 +313,7 @@ class _InFile:
     def signature(self) -> Signature:
         return self._remote.call(_Local.signature, self.seconds)
 
-    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> GuardedDriver:
         return _InFile(self._name, parameters or self._parameters, self._options, self.seconds, self._hosted.fresh())
 
     def close(self) -> None:
@@ -333,27 +333,27 @@ class _Piped:
     ) -> None:
         self._name, self._parameters, self._options = name, parameters, options
         self.seconds, self._program = seconds, program
-        self._process: Process | None = None
+        self._process: ProgramProcess | None = None
 
-    def start(self, seed: int, seconds: float) -> Reply:
+    def start(self, seed: int, seconds: float) -> DriverReply:
         return self._ask({"start": _plain(self._parameters), "seed": seed}, seconds)
 
-    def perform(self, call: Call, seconds: float) -> Reply:
+    def perform(self, call: Call, seconds: float) -> DriverReply:
         return self._ask({"action": call[0], "arguments": call[1:]}, seconds)
 
-    def _ask(self, message: object, seconds: float) -> Reply:
-        self._process = self._process or Process(self._program, self._options)
+    def _ask(self, message: object, seconds: float) -> DriverReply:
+        self._process = self._process or ProgramProcess(self._program, self._options)
         try:
             line = self._process.ask(message, seconds)
         except BadOutput as error:
             self.close()
-            raise PolicyError(f"the driver {self._name} {error}") from None
+            raise PolicyError(f"the driver {self._name} {error}", origin=error.status) from None
         except TimeoutError:
             self.close()
             hint = f"{_HINT}; flush standard output after each line"
             raise PolicyTimeout(f"the driver {self._name} did not answer in {seconds:g} s{hint}") from None
         try:
-            reply = msgspec.json.decode(line.removeprefix(b"\xef\xbb\xbf"), type=Reply)
+            reply = msgspec.json.decode(line.removeprefix(b"\xef\xbb\xbf"), type=DriverReply)
         except (ValueError, RecursionError, msgspec.DecodeError) as error:
             hint = "" if isinstance(error, msgspec.ValidationError) else "; write logs to standard error"
             start = shorten(line.decode(errors="replace").strip(), 60)
@@ -365,7 +365,7 @@ class _Piped:
     def signature(self) -> Signature:
         return Signature(frozenset(), receives_all=True)
 
-    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> GuardedDriver:
         return _Piped(self._name, parameters or self._parameters, self._options, self.seconds, self._program)
 
     def close(self) -> None:

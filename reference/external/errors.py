@@ -19,11 +19,16 @@ if TYPE_CHECKING:
 class PolicyError(UserError):
     """A policy crashed, did not answer in time, or returned something that is not a placement."""
 
-    input_file: str = ""
-    """The cluster that the policy was given, as cluster/v1. Empty if it was not saved."""
+    def __init__(self, message: str, *, origin: str | int | None = None) -> None:
+        super().__init__(message)
+        self.origin = origin
+        """What tells one crash from another: ``FILE:LINE`` of an exception, or the exit status of a process."""
+        self.input_file = ""
+        """The file in which the policy's cluster was saved, in the format cluster/v1. Empty if it was not saved."""
 
     def __str__(self) -> str:
-        return super().__str__() + (f"\nIts input is saved in {self.input_file}" if self.input_file else "")
+        message = super().__str__()
+        return f"{message}\nIts input is saved in {self.input_file}" if self.input_file else message
 
 
 class PolicyTimeout(PolicyError):

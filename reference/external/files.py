@@ -90,7 +90,7 @@ class UserFile:
 
 
 @dataclass(frozen=True, slots=True)
-class Hosted:
+class HostedObject:
     """What ``find`` returns for the file's module. Every function that is given here must be picklable."""
 
     file: UserFile
@@ -98,7 +98,7 @@ class Hosted:
     is_disposable: bool = False
     """Whether the process ends with the run that uses it."""
 
-    def fresh(self, *, is_disposable: bool = True) -> Hosted:
+    def fresh(self, *, is_disposable: bool = True) -> HostedObject:
         """Return the same in a fresh copy of the file."""
         return replace(self, file=self.file.fresh(), is_disposable=is_disposable)
 
@@ -133,7 +133,7 @@ class Remote[T]:
         try:
             result: R = worker.ask((dropped, self._number, create, function), seconds + _GRACE_SECONDS)
         except Ended as error:
-            raise PolicyError(f"{subject} {error}") from None
+            raise PolicyError(f"{subject} {error}", origin=error.status) from None
         except TimeoutError:
             raise PolicyTimeout(f"{subject} did not answer in {seconds:g} s, and was killed{hint}") from None
         except PolicyTimeout:

@@ -15,11 +15,11 @@ from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
 from reference.external.evictions import eviction_findings
-from reference.external.instance import Instance, Target, check_options, parameter_names
+from reference.external.instance import PolicyInstance, Target, check_options, parameter_names
 from reference.external.program import Program
-from reference.external.properties import Property, check_decision, parse_properties
+from reference.external.properties import UserProperty, check_decision, parse_properties
 from reference.external.results import BadOutput, from_counts
-from reference.external.session import Session
+from reference.external.session import PolicySession
 from reference.framework.context import Context, Decision
 from reference.framework.findings import Check, accepting, parse_accepted
 from reference.manifests.native.write import to_native
@@ -35,12 +35,12 @@ _OBJECTS_PER_SECOND: Final = 100
 
 
 @dataclass(frozen=True, slots=True)
-class Settings:
+class GuardSettings:
     """The reserved options, and the policy's own ``options``."""
 
     options: Mapping[str, object]
     timeout: float | None
-    properties: tuple[Property, ...]
+    properties: tuple[UserProperty, ...]
     accepts: frozenset[Check] = frozenset()
     keep_alive: bool = False
 
@@ -49,7 +49,7 @@ class Settings:
 class Guard:
     """A ``Scheduler`` that raises PolicyError for every failure of ``target``.
 
-    A call belongs to the active ``Session``, or else it is a run of its own.
+    A call belongs to the active ``PolicySession``, or else it is a run of its own.
     """
 
     name: str
@@ -59,7 +59,7 @@ class Guard:
     timeout: float | None = None
     validates: bool = True
     saves_input: bool = True
-    properties: tuple[Property, ...] = ()
+    properties: tuple[UserProperty, ...] = ()
     """Checked besides those of the option."""
 
     def __call__(self, cluster: Cluster, **options: object) -> ScheduleResult:
@@ -67,9 +67,9 @@ class Guard:
         if not self.is_registered and not (cluster.applications and (cluster.nodes or cluster.node_types)):
             return ScheduleResult(self.name, from_counts(cluster, {}))
         try:
-            if session := Session.of(self.target):
+            if session := PolicySession.of(self.target):
                 return self._checked(cluster, settings, session)
-            with Session(self.target, Instance(self.name, self.target)).active() as session:
+            with PolicySession(self.target, PolicyInstance(self.name, self.target)).active() as session:
                 return self._checked(cluster, settings, session)
         except PolicyError as error:
             if self.saves_input and not error.input_file:
@@ -77,14 +77,14 @@ class Guard:
             raise
 
     @functools.cached_property
-    def _parsed(self) -> list[tuple[Mapping[str, object], Settings]]:
+    def _parsed(self) -> list[tuple[Mapping[str, object], GuardSettings]]:
         """The last options and their settings, so that the files of properties run only once."""
         return []
 
-    def settings(self, options: Mapping[str, object]) -> Settings:
+    def settings(self, options: Mapping[str, object]) -> GuardSettings:
         """Check the options, and separate the reserved ones. Raises InputError."""
         if self.is_registered:
-            return Settings(options, self.timeout or math.inf, self.properties)
+            return GuardSettings(options, self.timeout or math.inf, self.properties)
         for known, settings in self._parsed:
             if known.keys() == options.keys() and all(known[name] is options[name] for name in known):
                 return settings
@@ -97,7 +97,7 @@ class Guard:
             raise InputError(repr(keep_alive), "true or false", where="option keep_alive")
         if keep_alive and not isinstance(self.target, Program):
             raise InputError("the option keep_alive is only for exec:COMMAND", "")
-        settings = Settings(
+        settings = GuardSettings(
             own,
             parse_timeout(reserved["timeout"]) if "timeout" in reserved else self.timeout,
             (*self.properties, *parse_properties(reserved.get("properties", ()))),
@@ -107,7 +107,7 @@ class Guard:
         self._parsed[:] = [(dict(options), settings)]
         return settings
 
-    def _checked(self, cluster: Cluster, settings: Settings, session: Session) -> ScheduleResult:
+    def _checked(self, cluster: Cluster, settings: GuardSettings, session: PolicySession) -> ScheduleResult:
         contexts: list[Context] = []
 
         def context() -> Context:
@@ -137,7 +137,7 @@ class Guard:
         return replace(result, findings=findings) if findings else result
 
     def _decide(
-        self, cluster: Cluster, settings: Settings, session: Session, context: Callable[[], Context]
+        self, cluster: Cluster, settings: GuardSettings, session: PolicySession, context: Callable[[], Context]
     ) -> ScheduleResult:
         seconds = settings.timeout or default_timeout(cluster)
         hint = "" if self.is_registered else "; the option timeout=SECONDS allows more"

@@ -85,7 +85,8 @@ def _serve(module: ModuleType, calls: socket.socket) -> None:
             except (InputError, PolicyError, BadOutput, TimeoutError) as error:
                 send(calls, (None, error))
             except Exception as error:  # noqa: BLE001 - from a user's hook, or a result that cannot be pickled
-                send(calls, (None, PolicyError(f"{user_line(error)}: {describe(error)}")))
+                line = user_line(error)
+                send(calls, (None, PolicyError(f"{line}: {describe(error)}", origin=line)))
 
 
 def _start_template(module: ModuleType, forks: socket.socket, open_files: int) -> bool:

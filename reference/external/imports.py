@@ -70,15 +70,15 @@ class LocalFile:
 
 
 @dataclass(frozen=True, slots=True)
-class Local:
+class LocalObject:
     """What ``find`` returns for the file's module."""
 
     file: LocalFile
     find: Callable[[ModuleType], Any]
 
-    def fresh(self) -> Local:
+    def fresh(self) -> LocalObject:
         """Return the same from a new run of the file."""
-        return Local(self.file.fresh(), self.find)
+        return LocalObject(self.file.fresh(), self.find)
 
     def apply[R](self, function: Callable[[Any], R]) -> R:
         """Return a function of it."""

@@ -13,17 +13,17 @@ from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.external.calls import call_user_code
 from reference.external.deltas import Delta, difference, patched
-from reference.external.files import Hosted, Remote
+from reference.external.files import HostedObject, Remote
 from reference.external.gpu_names import check_gpu_name
-from reference.external.imports import Local
+from reference.external.imports import LocalObject
 from reference.external.messages import Portable
-from reference.external.program import Process, Program
+from reference.external.program import Program, ProgramProcess
 from reference.external.results import to_result
 from reference.framework.context import Context
 from reference.framework.options import check_names
 from reference.framework.result import ScheduleResult
 
-type Target = Callable[..., object] | Program | Hosted | Local
+type Target = Callable[..., object] | Program | HostedObject | LocalObject
 _METHODS: Final = ("__call__", "schedule")
 
 
@@ -43,7 +43,11 @@ def parameters_of(target: Callable[..., object] | Program) -> Mapping[str, inspe
 
 def parameter_names(target: Target) -> tuple[str, ...]:
     """Return the names of `parameters_of`."""
-    return target.apply(parameter_names) if isinstance(target, Hosted | Local) else tuple(parameters_of(target))
+    return (
+        target.apply(parameter_names)
+        if isinstance(target, HostedObject | LocalObject)
+        else tuple(parameters_of(target))
+    )
 
 
 def portable(options: Mapping[str, object]) -> dict[str, object]:
@@ -57,7 +61,7 @@ def portable(options: Mapping[str, object]) -> dict[str, object]:
 
 def check_options(name: str, target: Target, options: Mapping[str, object], reserved: tuple[str, ...]) -> None:
     """Raise InputError unless ``target`` can be called with these options."""
-    if isinstance(target, Hosted | Local):
+    if isinstance(target, HostedObject | LocalObject):
         target.apply(partial(check_options, name, options=dict.fromkeys(options), reserved=reserved))
         return
     if isinstance(target, Program):
@@ -88,14 +92,14 @@ def _takes_context(parameters: Mapping[str, inspect.Parameter], options: Mapping
     return found.default is found.empty or "Context" in str(found.annotation)
 
 
-class Instance:
+class PolicyInstance:
     """Creates the object or starts the process in the first cycle."""
 
     def __init__(self, name: str, target: Target) -> None:
         self._name, self._target = name, target
         self._decide: Callable[[Cluster, Callable[[], Context]], object] | None = None
-        self._process: Process | None = None
-        self._remote: Remote[Instance] | None = None
+        self._process: ProgramProcess | None = None
+        self._remote: Remote[PolicyInstance] | None = None
         self.last: Cluster | None = None
         """The cluster that was last sent to, or received in, the process of a file."""
         self.state: dict[str, Any] = {}
@@ -115,12 +119,12 @@ class Instance:
         if isinstance(target, Program):
             if not keep_alive:
                 return ScheduleResult(self._name, target.run(cluster, options, seconds))
-            self._process = self._process or Process(target, options)
+            self._process = self._process or ProgramProcess(target, options)
             return ScheduleResult(self._name, self._process.exchange(cluster, context(), seconds))
-        if isinstance(target, Hosted):
+        if isinstance(target, HostedObject):
             # Only the first cycle reads the options.
             options = {} if self._remote else portable(options)
-            self._remote = self._remote or target.create(self._name, partial(Instance, self._name))
+            self._remote = self._remote or target.create(self._name, partial(PolicyInstance, self._name))
             target.file.is_used, times = True, context()
             delta, self.last = difference(self.last, cluster), cluster
             cycle = partial(_hosted_cycle, delta, replace(times, state={}), options, seconds, hint)
@@ -134,11 +138,11 @@ class Instance:
 
         if self._decide is None and not options:  # an option may give the name
             check = partial(check_gpu_name, self._name, cluster=cluster)
-            if isinstance(target, Local):
+            if isinstance(target, LocalObject):
                 target.apply(check)
             else:
                 check(target)
-        run = partial(target.apply, call) if isinstance(target, Local) else partial(call, target)
+        run = partial(target.apply, call) if isinstance(target, LocalObject) else partial(call, target)
         return to_result(self._name, cluster, call_user_code(self._name, run, seconds, hint))
 
     def fetch_state(self, seconds: float) -> None:
@@ -150,7 +154,7 @@ class Instance:
     def close(self) -> None:
         """End the process of this run, if there is one."""
         self._remote = self.last = None
-        if isinstance(self._target, Hosted) and self._target.is_disposable:
+        if isinstance(self._target, HostedObject) and self._target.is_disposable:
             self._target.file.close()
         if self._process:
             self._process.close()
@@ -158,7 +162,7 @@ class Instance:
 
 
 def _hosted_cycle(
-    delta: Delta, times: Context, options: Mapping[str, object], seconds: float, hint: str, instance: Instance
+    delta: Delta, times: Context, options: Mapping[str, object], seconds: float, hint: str, instance: PolicyInstance
 ) -> tuple[ScheduleResult, list[int]]:
     cluster = instance.last = patched(instance.last, delta)
     context = replace(times, state=instance.state)
@@ -167,7 +171,7 @@ def _hosted_cycle(
     return replace(result, log=log, state=None if result.state is None else Portable.of(result.state)), context.wake_ms
 
 
-def _portable_state(instance: Instance) -> list[tuple[Any, Portable]]:
+def _portable_state(instance: PolicyInstance) -> list[tuple[Any, Portable]]:
     return [(Portable.of(key), Portable.of(value)) for key, value in instance.state.items()]
 
 

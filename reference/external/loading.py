@@ -13,9 +13,9 @@ from typing import Any, Final
 from gangproof.runtime.user_files import is_isolating
 from reference.cluster.features import Feature
 from reference.errors import InputError
-from reference.external.files import Hosted, UserFile
+from reference.external.files import HostedObject, UserFile
 from reference.external.guard import Guard
-from reference.external.imports import Local, LocalFile
+from reference.external.imports import LocalFile, LocalObject
 from reference.external.instance import Target, method_of, portable
 from reference.external.messages import Portable
 from reference.external.online import HostedLocation
@@ -34,12 +34,12 @@ def load(reference: str) -> Policy:
         return guarded(reference, Program.parse(reference.removeprefix(EXEC)))
     file, _, name = (reference, "", "") if reference.endswith(".py") else reference.rpartition(":")
     if not is_isolating():
-        local = Local(LocalFile(file, "policy"), partial(_find_target, file, name))
+        local = LocalObject(LocalFile(file, "policy"), partial(_find_target, file, name))
         found = _find(file, name, local.file.module)
         if isinstance(found, Policy) and callable(_target(found)):
             return guarded(reference, replace(found, schedule=Guard(reference, local)))
         return guarded(reference, found if isinstance(found, Policy) else local)
-    source = Hosted(UserFile(file), partial(_find, file, name))
+    source = HostedObject(UserFile(file), partial(_find, file, name))
     target = replace(source, find=partial(_find_target, file, name))
     outline = source.apply(_outline)
     if outline is None:
@@ -62,7 +62,7 @@ def _outline(found: object) -> dict[str, Any] | None:
     return outline | {hook: bool(outline[hook]) for hook in _HOOKS}
 
 
-def _call_hook(source: Hosted, hook: str, *arguments: object) -> Any:
+def _call_hook(source: HostedObject, hook: str, *arguments: object) -> Any:
     return source.apply(methodcaller(hook, *map(Portable.of, arguments)))
 
 

@@ -11,7 +11,7 @@ from reference.cluster import Application, Node
 from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
 from reference.external.errors import PolicyError
-from reference.external.session import Session
+from reference.external.session import PolicySession
 from reference.framework.findings import Check, Finding
 from reference.framework.online import (
     Bound,
@@ -46,7 +46,10 @@ class Monitor:
     """An ``OnlineScheduler`` around ``inner``. Within ``fresh_session``, the policy is a new instance."""
 
     def __init__(
-        self, inner: OnlineScheduler, session: Session, fresh_session: Callable[[], AbstractContextManager[object]]
+        self,
+        inner: OnlineScheduler,
+        session: PolicySession,
+        fresh_session: Callable[[], AbstractContextManager[object]],
     ) -> None:
         assert session.timeline
         self.name = inner.name

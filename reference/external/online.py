@@ -17,7 +17,7 @@ from reference.cluster.status import is_whole
 from reference.errors import InputError
 from reference.external.calls import call_user_code
 from reference.external.errors import InvalidPlacement, PolicyError, describe
-from reference.external.files import Hosted, Remote, UserFile
+from reference.external.files import HostedObject, Remote, UserFile
 from reference.external.guard import RESERVED_OPTIONS, Guard, default_timeout, save_input
 from reference.external.instance import parameters_of, portable
 from reference.framework.online import Bound, Change, Closed, Released, SchedulerEvent
@@ -33,9 +33,9 @@ class HostedLocation(str):
 
     file: UserFile
 
-    def hosted(self, policy: str) -> Hosted:
+    def hosted(self, policy: str) -> HostedObject:
         """Return the class."""
-        return Hosted(self.file, partial(_import_adapter, str(policy), str(self)))
+        return HostedObject(self.file, partial(_import_adapter, str(policy), str(self)))
 
 
 def adapter_of(policy: str, location: str) -> Any:

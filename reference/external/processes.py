@@ -38,6 +38,11 @@ main(*descriptors)
 class Ended(Exception):
     """A process ended during a call. The message continues a sentence about the user's code."""
 
+    def __init__(self, message: str, status: int | None = None) -> None:
+        super().__init__(message)
+        self.status = status
+        """Its exit status, which is negative for a signal. None if we had stopped it before the call."""
+
 
 class Worker:
     """A process that answers calls. It ends with all of its children when this object is closed or collected."""
@@ -66,7 +71,7 @@ class Worker:
             except ConnectionError:
                 status = self.close(_EXIT_SECONDS)
                 how = f"ended the process with status {status}" if status >= 0 else f"was killed by signal {-status}"
-                raise Ended(how) from None
+                raise Ended(how, status) from None
             except BaseException:
                 self.close(0)
                 raise

@@ -98,7 +98,7 @@ class Program:
                 cause = " ".join(_last_lines(log).split()) or f"it exited with status {status}"
                 raise InputError(f"cannot run {shlex.join(self.arguments)}: {cause}", "")
             ending = f"exited with status {status}" if status > 0 else f"was killed by signal {-status}"
-            raise BadOutput(ending + _last_lines(log))
+            raise BadOutput(ending + _last_lines(log), status)
 
     def _lacks_file(self, log: bytes) -> bool:
         """Return whether an interpreter says that the script in its arguments does not exist."""
@@ -112,7 +112,7 @@ class _Wake(msgspec.Struct):
     wake_at_ms: int | None = None
 
 
-class Process:
+class ProgramProcess:
     """A program that stays alive, and answers each line of its input with one line."""
 
     def __init__(self, program: Program, options: Mapping[str, object]) -> None:
@@ -132,7 +132,7 @@ class Process:
         output, log = _read(self._process, seconds, request)
         if not output.strip():
             self._program.check_status(self._process.returncode, log)
-            raise BadOutput("exited without an answer; it must answer every line of its input" + _last_lines(log))
+            raise BadOutput("exited without an answer; it must answer every line of its input" + _last_lines(log), 0)
         sys.stderr.write(log.decode(errors="replace"))
         return output
 

@@ -17,8 +17,8 @@ from gangproof.runtime.user_files import is_isolating
 from reference.errors import InputError, one_line
 from reference.external.calls import call_user_code
 from reference.external.errors import PolicyError, user_line
-from reference.external.files import Hosted, UserFile
-from reference.external.imports import Local, LocalFile
+from reference.external.files import HostedObject, UserFile
+from reference.external.imports import LocalFile, LocalObject
 from reference.external.messages import Portable
 from reference.framework.context import Decision, History
 from reference.framework.findings import Check, Finding
@@ -27,20 +27,20 @@ _SECONDS = 60
 
 
 @dataclass(frozen=True, slots=True)
-class Property:
+class UserProperty:
     """``function`` takes a history, or a cluster and a placement, or those and a context."""
 
     name: str
-    function: Callable[..., object] | Hosted | Local
+    function: Callable[..., object] | HostedObject | LocalObject
     arity: int
 
     def check(self, *arguments: object) -> Iterator[Finding]:
         """Yield a finding if it returns False or a message, or an assertion fails. Raises InputError if it crashes."""
         function, arguments = self.function, arguments[: self.arity]
-        if isinstance(function, Local):
+        if isinstance(function, LocalObject):
             yield from function.apply(partial(_findings, arguments))
             return
-        if isinstance(function, Hosted):
+        if isinstance(function, HostedObject):
             try:
                 yield from function.apply(partial(_findings, Portable.of(arguments)))
             except PolicyError as error:
@@ -67,50 +67,54 @@ class Property:
             yield Finding(Check.PROPERTY, self.name, " ".join(one_line(result).split()))
 
 
-def parse_properties(given: object) -> tuple[Property, ...]:
+def parse_properties(given: object) -> tuple[UserProperty, ...]:
     """Convert functions, ``FILE.py:NAME``, or a comma-separated list of those. Raises InputError."""
     items = given if isinstance(given, list | tuple) else given.split(",") if isinstance(given, str) else [given]
-    return tuple(each if isinstance(each, Property) else _property(each) for each in items if each)
+    return tuple(each if isinstance(each, UserProperty) else _property(each) for each in items if each)
 
 
-def _findings(arguments: Any, hosted: Property) -> list[Finding]:
+def _findings(arguments: Any, hosted: UserProperty) -> list[Finding]:
     return list(hosted.check(*arguments))
 
 
-def _property(given: object) -> Property:
+def _property(given: object) -> UserProperty:
     if isinstance(given, str) and ".py:" in given:
         file, _, name = given.strip().rpartition(":")
         find = partial(_find, file, name)
-        found = Hosted(UserFile(file, "property"), find) if is_isolating() else Local(LocalFile(file, "property"), find)
-        return Property(name, found, found.apply(attrgetter("arity")))
+        found = (
+            HostedObject(UserFile(file, "property"), find)
+            if is_isolating()
+            else LocalObject(LocalFile(file, "property"), find)
+        )
+        return UserProperty(name, found, found.apply(attrgetter("arity")))
     if not callable(given):
         raise InputError(repr(given), "a function, or FILE.py:NAME", where="property")
     return _of_function(getattr(given, "__name__", type(given).__name__), given)
 
 
-def _find(file: str, name: str, module: ModuleType) -> Property:
+def _find(file: str, name: str, module: ModuleType) -> UserProperty:
     if not callable(function := getattr(module, name, None)):
         raise InputError(f"no function is named {name!r}", "", file)
     return _of_function(name, function)
 
 
-def _of_function(name: str, function: Callable[..., object]) -> Property:
+def _of_function(name: str, function: Callable[..., object]) -> UserProperty:
     parameters = signature_of(function).parameters.values()
     arity = sum(each.default is each.empty and each.kind <= each.POSITIONAL_OR_KEYWORD for each in parameters)
     if not 1 <= arity <= 3:
         forms = "(history), (cluster, placement) or (cluster, placement, context)"
         raise InputError(f"the property {name} must take {forms}", "")
-    return Property(name, function, arity)
+    return UserProperty(name, function, arity)
 
 
-def check_decision(properties: Iterable[Property], decision: Decision) -> Iterator[Finding]:
+def check_decision(properties: Iterable[UserProperty], decision: Decision) -> Iterator[Finding]:
     """Yield the failures of the properties of one decision."""
     for each in properties:
         if each.arity > 1:
             yield from each.check(decision.cluster, decision.placement, decision.context)
 
 
-def check_history(properties: Iterable[Property], history: History) -> Iterator[Finding]:
+def check_history(properties: Iterable[UserProperty], history: History) -> Iterator[Finding]:
     """Yield the failures of the properties of a history."""
     for each in properties:
         if each.arity == 1:

@@ -35,6 +35,11 @@ _JSON: Final = '{"placements": [{"application": ..., "task_group": ..., "node": 
 class BadOutput(Exception):
     """The output of a policy is not a placement. The message continues a sentence about the policy."""
 
+    def __init__(self, message: str, status: int | None = None) -> None:
+        super().__init__(message)
+        self.status = status
+        """If a program has exited without an answer, its exit status, which is negative for a signal."""
+
 
 def to_result(policy: str, cluster: Cluster, returned: object) -> ScheduleResult:
     """Convert a mapping of counts, a ``Placement`` or a ``ScheduleResult``, in any order. Raises BadOutput."""

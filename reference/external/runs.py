@@ -9,13 +9,13 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster
 from reference.external.copies import copy_with_state
-from reference.external.files import Hosted
+from reference.external.files import HostedObject
 from reference.external.guard import Guard
-from reference.external.imports import Local
-from reference.external.instance import Instance, Target
+from reference.external.imports import LocalObject
+from reference.external.instance import PolicyInstance, Target
 from reference.external.monitor import Monitor
 from reference.external.properties import check_history
-from reference.external.session import Session, Timeline
+from reference.external.session import PolicySession, Timeline
 from reference.framework.context import History
 from reference.framework.findings import Finding, accepting
 from reference.framework.online import OnlineScheduler
@@ -24,7 +24,7 @@ from reference.framework.policy import PolicyName
 
 def fresh_targets(guard: Guard) -> Callable[[], Target]:
     """Return a function that makes independent copies: of a file just after its import, or of an object as it is."""
-    if isinstance(guard.target, Hosted | Local):
+    if isinstance(guard.target, HostedObject | LocalObject):
         return guard.target.fresh
     return functools.partial(copy_with_state, copy_with_state(guard.target))
 
@@ -34,7 +34,7 @@ class Monitored:
     """The ``scheduler`` to simulate. ``findings`` are complete when the run has ended."""
 
     scheduler: OnlineScheduler
-    session: Session | None = None
+    session: PolicySession | None = None
     findings: tuple[Finding, ...] = ()
 
 
@@ -57,13 +57,15 @@ def monitored(
         return
     settings, new = guard.settings(options or {}), fresh or fresh_targets(guard)
     timeline = Timeline()
-    is_used = guard.target.file.is_used if isinstance(guard.target, Hosted) else isinstance(guard.target, Local)
-    instance = Instance(guard.name, target or (new() if is_used else guard.target))
+    is_used = (
+        guard.target.file.is_used if isinstance(guard.target, HostedObject) else isinstance(guard.target, LocalObject)
+    )
+    instance = PolicyInstance(guard.name, target or (new() if is_used else guard.target))
     keeps_decisions = any(each.arity == 1 for each in settings.properties)
-    session = Session(guard.target, instance, timeline, [] if keeps_decisions else None)
+    session = PolicySession(guard.target, instance, timeline, [] if keeps_decisions else None)
 
     def fresh_session() -> AbstractContextManager[object]:
-        return Session(guard.target, Instance(guard.name, new()), timeline).active()
+        return PolicySession(guard.target, PolicyInstance(guard.name, new()), timeline).active()
 
     run = Monitored(Monitor(scheduler, session, fresh_session), session)
     with session.active():

@@ -9,11 +9,11 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import Application, Cluster
-from reference.external.instance import Instance
+from reference.external.instance import PolicyInstance
 from reference.framework.context import DEFAULT_DURATION_MS, Context, Decision, EventKind, HistoryEvent
 from reference.framework.findings import Finding
 
-_current: Final[ContextVar[Session | None]] = ContextVar("session", default=None)
+_current: Final[ContextVar[PolicySession | None]] = ContextVar("session", default=None)
 
 
 @dataclass
@@ -49,11 +49,11 @@ class Timeline:
 
 
 @dataclass
-class Session:
+class PolicySession:
     """``owner`` is the target of the guard whose calls belong to the run. A single decision has no ``timeline``."""
 
     owner: object
-    instance: Instance
+    instance: PolicyInstance
     timeline: Timeline | None = None
     decisions: list[Decision] | None = None
     """None unless a property needs them."""
@@ -66,13 +66,13 @@ class Session:
     """When the policy wants its next cycle."""
 
     @staticmethod
-    def of(owner: object) -> Session | None:
+    def of(owner: object) -> PolicySession | None:
         """Return the active session of a policy."""
         found = _current.get()
         return found if found and found.owner is owner else None
 
     @contextmanager
-    def active(self) -> Iterator[Session]:
+    def active(self) -> Iterator[PolicySession]:
         """Make every call of the policy in the block part of this session. Then close the policy's instance."""
         token = _current.set(self)
         try:

@@ -12,14 +12,14 @@ from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature
 from reference.external.calls import quietly
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
-from reference.external.files import Hosted
+from reference.external.files import HostedObject
 from reference.external.guard import Guard
-from reference.external.instance import Instance, Target
+from reference.external.instance import PolicyInstance, Target
 from reference.external.loading import parse_features
 from reference.external.program import Program
-from reference.external.properties import Property
+from reference.external.properties import UserProperty
 from reference.external.runs import fresh_targets, monitored
-from reference.external.session import Session
+from reference.external.session import PolicySession
 from reference.framework import Policy, PolicyRun
 from reference.framework.findings import Check, Finding
 from reference.framework.online import SchedulerError
@@ -48,7 +48,7 @@ class Trial:
     trace: Workload | None = None
     """The jobs and events of a history, whose ``cluster`` is idle."""
     findings: tuple[Finding, ...] = ()
-    session: Session | None = field(default=None, compare=False, repr=False)
+    session: PolicySession | None = field(default=None, compare=False, repr=False)
     run: PolicyRun | None = field(default=None, compare=False, repr=False, kw_only=True)
 
 
@@ -56,7 +56,7 @@ class Subject:
     """The policy under test."""
 
     def __init__(
-        self, policy: Policy, options: Mapping[str, object] | None, properties: Sequence[Property] = ()
+        self, policy: Policy, options: Mapping[str, object] | None, properties: Sequence[UserProperty] = ()
     ) -> None:
         guard = policy.schedule
         is_bundled = not isinstance(guard, Guard)
@@ -83,7 +83,7 @@ class Subject:
         self._copy = (lambda: policy.schedule) if is_bundled else fresh_targets(guard)
         self.shares_target = not is_bundled
         """Whether trials use one copy: the given object, whose owner sees the calls, or the process of a file."""
-        self._hosted = guard.target if isinstance(guard.target, Hosted) else None
+        self._hosted = guard.target if isinstance(guard.target, HostedObject) else None
         self._probe = self._hosted and self._hosted.fresh(is_disposable=False)
         self._shared_runs = self._histories = 0
         self.hangs = Hangs()
@@ -110,7 +110,7 @@ class Subject:
     def _run(self, cluster: Cluster, is_fresh: bool) -> Trial:
         try:
             with quietly():
-                session = Session(self._guard.target, Instance(self._guard.name, self._target(is_fresh)))
+                session = PolicySession(self._guard.target, PolicyInstance(self._guard.name, self._target(is_fresh)))
                 with session.active():
                     run = self._lenient.run(cluster, self._options)
         except PolicyError as error:

@@ -9,7 +9,7 @@ from gangproof.designs.drivers.connecting import connect
 from gangproof.designs.drivers.reference import reference_driver
 from gangproof.designs.drivers.reference.scopes import SCOPES, scopes_of
 from gangproof.designs.specs import Instance
-from model.driving.runs import Kind, Run
+from model.driving.runs import DriverRun, FailureKind
 from model.driving.vocabulary import Vocabulary
 from reference.schedulers.ray.autoscaler import Autoscaler
 from reference.schedulers.ray.instance_manager.subscribers import RayInstaller, RayStopper
@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 def assert_misses(spec, action, **parameters):
     failure = gangproof.fuzz_driver(spec, "reference", **parameters).failure
-    assert failure.kind is Kind.URGENT
+    assert failure.kind is FailureKind.URGENT
     assert action in failure.message
 
 
@@ -124,7 +124,7 @@ def play(spec, inputs, **parameters):
     """Send these inputs to the reference scheduler, and return the kind of failure, if any."""
     machine = gangproof.machine(spec, **parameters)
     driver = connect(reference_driver(machine), {}, {})
-    run = Run(Vocabulary(machine, "reference", driver.start(0), ()), driver, 0)
+    run = DriverRun(Vocabulary(machine, "reference", driver.start(0), ()), driver, 0)
     for call in inputs:
         assert call in run.offers
         run.send(call)
@@ -153,7 +153,7 @@ def test_a_subscriber_of_ray_must_report_its_own_errors(monkeypatch, subscriber,
         self.errors.clear()
 
     monkeypatch.setattr(subscriber, "notify", forget_errors)
-    assert play("ray", inputs) is Kind.STATE
+    assert play("ray", inputs) is FailureKind.STATE
 
 
 def test_a_timeout_in_yunikorn_wakes_a_leaf_that_waits_for_promised_quota():

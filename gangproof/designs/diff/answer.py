@@ -22,7 +22,7 @@ from gangproof.output.document import Block, Code, Details, Headline, Hint, Line
 from gangproof.output.text import counted
 from model.difference import Difference
 from model.difference.evidence import NO_EFFECT
-from model.difference.facts import Fact, Kind
+from model.difference.facts import Fact, FactKind
 from model.difference.property_change import Trend
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
@@ -39,7 +39,11 @@ def diff_blocks(found: Diffed, shown: str | None) -> Iterator[Block]:
         yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
     healed = healed_names(found)
     name = shown or found.leading_name
-    with_a_run = [Fact(Kind.BROKE, name), Fact(Kind.WORSE, name), *(Fact(Kind.HEALED, first) for first in healed[:1])]
+    with_a_run = [
+        Fact(FactKind.BROKE, name),
+        Fact(FactKind.WORSE, name),
+        *(Fact(FactKind.HEALED, first) for first in healed[:1]),
+    ]
     yield from _counts_of_draws(found, told=with_a_run)
     yield cost_table(found, costed_sets(found))
     yield same_costs(found)

@@ -19,7 +19,7 @@ from gangproof.output.document import Block, Bullets, Heading, Headline, Step, S
 from gangproof.output.text import counted
 from model.difference import Difference
 from model.difference.evidence import Parting
-from model.difference.facts import Fact, Kind, facts_of
+from model.difference.facts import Fact, FactKind, facts_of
 from model.difference.tally import Tally
 from model.language import Machine
 from model.language.printing.statements import doc_summary
@@ -32,15 +32,15 @@ if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
 
 _SECTIONS: Final = {
-    "What it repairs": {Kind.HEALED: "no longer fails", Kind.BETTER: "still fails, but in fewer runs"},
+    "What it repairs": {FactKind.HEALED: "no longer fails", FactKind.BETTER: "still fails, but in fewer runs"},
     "What it breaks": {
-        Kind.BROKE: "now fails",
-        Kind.ADDED: "is new, and fails",
-        Kind.WORSE: "failed before, and now fails in a new way",
-        Kind.PERHAPS_WORSE: "fails in both, and may have become worse",
-        Kind.BECAME_VACUOUS: "is no longer tested by any run",
+        FactKind.BROKE: "now fails",
+        FactKind.ADDED: "is new, and fails",
+        FactKind.WORSE: "failed before, and now fails in a new way",
+        FactKind.PERHAPS_WORSE: "fails in both, and may have become worse",
+        FactKind.BECAME_VACUOUS: "is no longer tested by any run",
     },
-    "What still fails": {Kind.STILL: "fails in both"},
+    "What still fails": {FactKind.STILL: "fails in both"},
 }
 """The sentence for each kind of fact about a property, by heading."""
 _MAX_ROWS: Final = 12
@@ -59,7 +59,7 @@ def comment_blocks(found: Diffed, shown: str | None, *, opening: Sequence[Block]
     for heading, sentences in _SECTIONS.items():
         if items := list(_items(found, tally, sentences)):
             yield from (Heading(heading), Bullets(items))
-        elif Kind.STILL not in sentences:
+        elif FactKind.STILL not in sentences:
             yield from (Heading(heading), "None of the checked properties." if is_complete else "Nothing so far.")
     if found.refines is None:
         yield from (Heading("What it costs"), costs)
@@ -89,7 +89,7 @@ def _tally_of_one(found: Difference) -> Tally:
     return tally
 
 
-def _items(found: Diffed, tally: Tally, sentences: dict[Kind, str]) -> Iterator[str]:
+def _items(found: Diffed, tally: Tally, sentences: dict[FactKind, str]) -> Iterator[str]:
     """Yield what became of each property. One that has several facts is described only the first time."""
     described: set[str] = set()
     for kind, sentence in sentences.items():
@@ -100,23 +100,23 @@ def _items(found: Diffed, tally: Tally, sentences: dict[Kind, str]) -> Iterator[
                 continue
             place = _where(example) if tally.sets > 1 else ""
             # With ranges, only the example of BETTER is certain.
-            share = "" if kind is Kind.BETTER or not place else f" in {counts[name]:,} of {tally.sets:,} sets"
+            share = "" if kind is FactKind.BETTER or not place else f" in {counts[name]:,} of {tally.sets:,} sets"
             where = f"{share}, for example {place}" if place else ""
             claim = "" if name in described else _claim(example, name)
             described.add(name)
             yield f"{name} {sentence}{where}." + (f" It says: {claim}" if claim else "")
-    if Kind.BROKE in sentences:
-        for name in tally.of(Kind.FAULT_IN_ADDED_SET) or (name for name in found.broke if name not in described):
+    if FactKind.BROKE in sentences:
+        for name in tally.of(FactKind.FAULT_IN_ADDED_SET) or (name for name in found.broke if name not in described):
             yield f"{name} fails in a set that only the new model accepts."
 
 
-def _is_told_elsewhere(tally: Tally, kind: Kind, name: str) -> bool:
-    if kind is Kind.STILL:
-        is_better = tally.sets == 1 and tally.count(Kind.BETTER, name)
+def _is_told_elsewhere(tally: Tally, kind: FactKind, name: str) -> bool:
+    if kind is FactKind.STILL:
+        is_better = tally.sets == 1 and tally.count(FactKind.BETTER, name)
         return bool(is_better) or tally.count(kind, name) <= sum(
-            tally.count(k, name) for k in (Kind.WORSE, Kind.PERHAPS_WORSE)
+            tally.count(k, name) for k in (FactKind.WORSE, FactKind.PERHAPS_WORSE)
         )
-    return kind is Kind.HEALED and tally.count(kind, name) == tally.count(Kind.EMPTIED, name)
+    return kind is FactKind.HEALED and tally.count(kind, name) == tally.count(FactKind.EMPTIED, name)
 
 
 def _claim(part: Difference, name: str) -> str:

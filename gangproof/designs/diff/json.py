@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict, cast
 
-from model.difference.facts import Fact, Kind
+from model.difference.facts import Fact, FactKind
 from model.results.json_types.common import OutcomeJson, SpecJson
 from model.results.json_types.sets import DrawsJson, RangesJson
 from model.results.json_types.traces import EvidenceJson, StepJson
@@ -13,7 +13,7 @@ from model.results.json_types.traces import EvidenceJson, StepJson
 if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
     from model.difference import Inclusion, PropertyChange
-    from model.difference.over_ranges.changes import Changes
+    from model.difference.over_ranges.changes import RangeCounts
     from model.difference.result import Shift
     from model.difference.tally import Tally
     from model.results.verdict import Verdict
@@ -216,7 +216,7 @@ def diff_answer(result: Diffed) -> DiffAnswer:
     broken: list[BrokenScopeJson] = [
         {"name": scope.name, "properties": scope.properties, "command": scope.command} for scope in result.broken_scopes
     ]
-    changes: Changes | None = getattr(result, "ranges", None)
+    changes: RangeCounts | None = getattr(result, "ranges", None)
     ranges = None if changes is None else _changes(changes, result)
     return {
         **_difference(result),
@@ -232,7 +232,7 @@ def diff_answer(result: Diffed) -> DiffAnswer:
 def _directions(tally: Tally, shifts: Sequence[Shift]) -> DirectionsJson:
     properties: list[ExampleJson] = [
         {"name": name, "change": kind.value, "sets": sets, "at": dict(tally.examples[Fact(kind, name)].point)}
-        for kind in (Kind.HEALED, Kind.BROKE, Kind.WORSE)
+        for kind in (FactKind.HEALED, FactKind.BROKE, FactKind.WORSE)
         for name, sets in tally.of(kind).items()
         if Fact(kind, name) in tally.examples
     ]
@@ -250,7 +250,7 @@ def _directions(tally: Tally, shifts: Sequence[Shift]) -> DirectionsJson:
     return {"sets": tally.sets, "properties": properties, "figures": figures}
 
 
-def _changes(changes: Changes, result: Diffed) -> ChangesJson:
+def _changes(changes: RangeCounts, result: Diffed) -> ChangesJson:
     return {
         **changes.covered.to_json(),
         "changes": cast("dict[str, PropertyCountsJson]", changes.changes),

@@ -16,7 +16,7 @@ from gangproof.designs.specs import Condition
 from gangproof.runtime.errors import UsageError, UserError
 from model.difference import Difference
 from model.difference.over_ranges.judging import difference_in_ranges
-from model.difference.over_ranges.pair import Pair, other_than_defaults, values_of
+from model.difference.over_ranges.pair import SpecPair, other_than_defaults, values_of
 from model.difference.over_ranges.plain import Compare
 from model.difference.scopes import uncompared
 from model.language import Machine
@@ -49,7 +49,7 @@ def diff_ranges(
         if old.ranges[name] != new.ranges[name]:
             raise UsageError(f"{name} has another range in each spec; give one range for both, or one of them a value")
     judge = functools.partial(difference_in_ranges, compare=compare, names=names, typical=typical)
-    pair, assumption = Pair(old, new), None if assume is None else Assumption.of(assume)
+    pair, assumption = SpecPair(old, new), None if assume is None else Assumption.of(assume)
     found = judge(_assuming(pair, sides, assumption) if assumption else pair, budget=budget)
     has_unknown_bases = base.is_unknown_somewhere and bool(found.ranges.covered.rejected)
     if assumption and found.outcome is Outcome.HOLDS and found.ranges.covered.rejected:
@@ -59,7 +59,7 @@ def diff_ranges(
     return replace(found, command_at=functools.partial(_command, sides, names), has_unknown_bases=has_unknown_bases)
 
 
-def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair:
+def _assuming(pair: SpecPair, sides: Sequence[Side], assumption: Assumption) -> SpecPair:
     """Both specs must leave out the same sets, so one is the source of the values: the new one, if it has them.
 
     A parameter that has a range in only one spec has the values of that range.

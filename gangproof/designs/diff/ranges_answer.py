@@ -14,8 +14,8 @@ from gangproof.designs.diff.ranges_headline import extent, lead_in, remarks
 from gangproof.designs.diff.runs import failing_run, healed_briefly
 from gangproof.output.document import Block, Code, Headline, Lines, Patch, Section, Table
 from gangproof.output.text import to_text
-from model.difference.facts import Fact, Kind
-from model.difference.over_ranges.changes import Changes
+from model.difference.facts import Fact, FactKind
+from model.difference.over_ranges.changes import RangeCounts
 from model.difference.result import Difference
 from model.results.covered import in_sets
 from model.results.wording import listed_briefly, with_subject
@@ -39,7 +39,7 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
     yield cost_table(found, _costed_sets(found.ranges))
     yield Lines([" ".join(cost_in_sound_sets(found.ranges))])
     gain, name = _first_gain(found), shown or found.leading_name
-    told = [*filter(None, [gain]), Fact(Kind.BROKE, name), Fact(Kind.WORSE, name)]
+    told = [*filter(None, [gain]), Fact(FactKind.BROKE, name), Fact(FactKind.WORSE, name)]
     yield Lines(list(examples(found.ranges.tally, found.where, told=told)))
     if gain is not None:
         part = found.ranges.tally.examples[gain]
@@ -70,7 +70,7 @@ def ranges_comment(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
         )
 
 
-def _costed_sets(changes: Changes) -> str:
+def _costed_sets(changes: RangeCounts) -> str:
     if changes.costed == changes.covered.searched and not changes.ended_by:
         return changes.covered.share_searched
     return f"the {in_sets(changes.costed)} that had a diff of their own"
@@ -80,7 +80,7 @@ def _first_gain(found: DiffedInRanges) -> Fact | None:
     """The fact whose example has the run that no longer fails."""
     parts = found.ranges.tally.examples
     for name in sorted((change.name for change in found.properties), key=found.is_secondary):
-        for fact in (Fact(Kind.HEALED, name), Fact(Kind.BETTER, name)):
+        for fact in (Fact(FactKind.HEALED, name), Fact(FactKind.BETTER, name)):
             if fact in parts and name in healed_names(parts[fact]):
                 return fact
     return None

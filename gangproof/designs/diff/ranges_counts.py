@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection, Iterator
 from typing import Final
 
 from gangproof.output.text import counted
-from model.difference.facts import Fact, Kind
-from model.difference.over_ranges.changes import Changes
+from model.difference.facts import Fact, FactKind
+from model.difference.over_ranges.changes import RangeCounts
 from model.difference.over_ranges.pair import other_than_defaults
 from model.difference.result import Difference
 from model.difference.tally import Tally
@@ -17,20 +17,20 @@ from model.results.covered import in_sets
 from model.results.wording import format_values, listed
 
 _USUAL_HEADINGS: Final = ("healed", "broke", "still violated")
-_VERBS: Final = {Kind.HEALED: "no longer fails", Kind.BROKE: "breaks", Kind.WORSE: "gets worse"}
+_VERBS: Final = {FactKind.HEALED: "no longer fails", FactKind.BROKE: "breaks", FactKind.WORSE: "gets worse"}
 
 
 def property_table(changes: Tally) -> tuple[list[str], list[list[str]]]:
     """The headings, and a row for each property that has changed or is violated. No set is in two columns."""
-    worse, perhaps_worse = Counter(changes.of(Kind.WORSE)), Counter(changes.of(Kind.PERHAPS_WORSE))
+    worse, perhaps_worse = Counter(changes.of(FactKind.WORSE)), Counter(changes.of(FactKind.PERHAPS_WORSE))
     counts = {
-        "healed": Counter(changes.of(Kind.HEALED)) - Counter(changes.of(Kind.EMPTIED)),
-        "broke": Counter(changes.of(Kind.BROKE)),
+        "healed": Counter(changes.of(FactKind.HEALED)) - Counter(changes.of(FactKind.EMPTIED)),
+        "broke": Counter(changes.of(FactKind.BROKE)),
         "worse": worse,
         "perhaps worse": perhaps_worse,
-        "still violated": Counter(changes.of(Kind.STILL)) - worse - perhaps_worse,
-        "became vacuous": Counter(changes.of(Kind.BECAME_VACUOUS)),
-        "unknown": Counter(changes.of(Kind.UNKNOWN)),
+        "still violated": Counter(changes.of(FactKind.STILL)) - worse - perhaps_worse,
+        "became vacuous": Counter(changes.of(FactKind.BECAME_VACUOUS)),
+        "unknown": Counter(changes.of(FactKind.UNKNOWN)),
     }
     headings = [heading for heading in counts if counts[heading] or heading in _USUAL_HEADINGS]
     names = dict.fromkeys(name for heading in headings for name in counts[heading])
@@ -47,36 +47,36 @@ def examples(tally: Tally, where: Callable[[Difference], str], *, told: Collecti
                 yield f"{name} {verb} {where(tally.examples[fact])}."
 
 
-def place(changes: Changes, point: Point) -> str:
+def place(changes: RangeCounts, point: Point) -> str:
     """The values of a set that differ from the defaults, as in "at quota=2"."""
     others = format_values(other_than_defaults(point, changes.defaults, tables=changes.covered.lengths))
     return f"at {others}" if others else "at the default values"
 
 
-def remarks(changes: Changes) -> Iterator[str]:
+def remarks(changes: RangeCounts) -> Iterator[str]:
     """Yield a sentence for each limit of the ranges, and for each count that the table lacks."""
     for name, side in changes.one_sided.items():
         yield f"The range of {name} applies only to the {side} spec."
     if shared := [name for name, lengths in changes.covered.lengths.items() if max(lengths) == 1]:
         yield f"All elements share one value of {listed(shared)}."
-    for name, count in changes.of(Kind.ONLY_AS_RESTATED).items():
+    for name, count in changes.of(FactKind.ONLY_AS_RESTATED).items():
         yield f"{name} is restated. In {in_sets(count)}, the new spec violates only its old statement."
-    for name, count in changes.of(Kind.ADDED).items():
+    for name, count in changes.of(FactKind.ADDED).items():
         yield f"{name} is new, and is violated in {in_sets(count)}."
-    for name, count in changes.of(Kind.REMOVED).items():
+    for name, count in changes.of(FactKind.REMOVED).items():
         yield f"{name} is removed, and was violated in {in_sets(count)}."
-    if rejection := changes.rejections.get(Kind.ONLY_OLD):
+    if rejection := changes.rejections.get(FactKind.ONLY_OLD):
         yield f"For example, only the new spec rejects {str(rejection).removesuffix('.')}."
     if count := changes.only_new:
-        faults = [f"{name} in {violating:,}" for name, violating in changes.of(Kind.FAULT_IN_ADDED_SET).items()]
+        faults = [f"{name} in {violating:,}" for name, violating in changes.of(FactKind.FAULT_IN_ADDED_SET).items()]
         finding = f"Among them, it violates {listed(faults)}." if faults else "None of them has a fault."
         yield f"The new spec also accepts {in_sets(count)} that the old one rejects. {finding}"
 
 
-def cost_in_sound_sets(changes: Changes) -> Iterator[str]:
+def cost_in_sound_sets(changes: RangeCounts) -> Iterator[str]:
     """Yield the sentences on what the change does to the sets that had no fault."""
     sound, gains = changes.sound, changes.gains_run
-    turned_away = changes.only_old - changes.count(Kind.FAULT_IN_DROPPED_SET)
+    turned_away = changes.only_old - changes.count(FactKind.FAULT_IN_DROPPED_SET)
     if not (sound or turned_away):
         if not changes.ended_by:
             yield "The old spec has a fault in every set, so there is no cost to count."
@@ -94,13 +94,13 @@ def cost_in_sound_sets(changes: Changes) -> Iterator[str]:
         yield f"In {count:,}, {listed(actions[count])} can no longer happen."
     if gains:
         yield f"In {gains:,}, the new spec allows a run that the old one does not."
-    if (example := changes.tally.examples.get(Fact(Kind.LOSES_RUN))) is not None:
+    if (example := changes.tally.examples.get(Fact(FactKind.LOSES_RUN))) is not None:
         yield _lost_run(changes, example)
     if turned_away:
         yield f"The new spec rejects {in_sets(turned_away)} that had no fault, and so removes every run there."
 
 
-def _lost_run(changes: Changes, example: Difference) -> str:
+def _lost_run(changes: RangeCounts, example: Difference) -> str:
     """A figure says more than the last step of a run."""
     where = place(changes, example.point)
     for name, (before, after) in example.costs:

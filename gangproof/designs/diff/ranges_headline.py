@@ -9,7 +9,7 @@ from dataclasses import replace
 from gangproof.designs.diff import headline, ranges_counts
 from gangproof.output.document import Block
 from model.difference.evidence import NO_EFFECT
-from model.difference.facts import Kind
+from model.difference.facts import FactKind
 from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.property_change import Change, Trend
 from model.difference.result import Difference
@@ -21,7 +21,7 @@ from model.results.wording import listed, listed_briefly
 
 def label(found: DifferenceInRanges) -> str:
     """The first word of the headline. HOLDS would mislead if the change only avoids a fault."""
-    is_avoided = found.ranges.of(Kind.HOLLOW) or found.ranges.count(Kind.FAULT_IN_DROPPED_SET)
+    is_avoided = found.ranges.of(FactKind.HOLLOW) or found.ranges.count(FactKind.FAULT_IN_DROPPED_SET)
     if found.outcome is Outcome.HOLDS and is_avoided:
         return "NO WORSE"
     is_partly_healed = found.outcome is Outcome.HOLDS and found.still_violated and _healed(found)
@@ -115,14 +115,16 @@ def _losses(found: DifferenceInRanges) -> Iterator[str]:
 def _healed(found: DifferenceInRanges) -> list[str]:
     """The properties that hold in some set in which they were violated, and that still say what they said."""
     changes = found.ranges
-    healed = Counter(changes.of(Kind.HEALED)) - Counter(changes.of(Kind.EMPTIED))
+    healed = Counter(changes.of(FactKind.HEALED)) - Counter(changes.of(FactKind.EMPTIED))
     return sorted((name for name in healed if name not in _healed_as_redefined(found)), key=found.is_secondary)
 
 
 def _healed_as_redefined(found: DifferenceInRanges) -> list[str]:
     """The properties that may have healed only because they say less: their old statement was not checked."""
     return [
-        name for name in found.ranges.of(Kind.HEALED) if found.ranges.tally.example(name, Kind.UNCHECKED) is not None
+        name
+        for name in found.ranges.of(FactKind.HEALED)
+        if found.ranges.tally.example(name, FactKind.UNCHECKED) is not None
     ]
 
 
@@ -132,16 +134,16 @@ def _reservations(found: DifferenceInRanges) -> Iterator[str]:
         yield f"The counts are incomplete: {changes.ended_by}"
     for name, why in changes.tally.unsettled.items():
         yield f"{name} is undecided, because {why}"
-    for name, count in changes.of(Kind.HOLLOW).items():
-        why = "only because it is no longer tested" if changes.count(Kind.EMPTIED, name) else headline.HOLLOW
-        yield f"In {count:,} of {in_sets(changes.count(Kind.HEALED, name))}, {name} has healed {why}"
-    held = Counter(changes.of(Kind.BECAME_VACUOUS)) - Counter(changes.of(Kind.EMPTIED))
+    for name, count in changes.of(FactKind.HOLLOW).items():
+        why = "only because it is no longer tested" if changes.count(FactKind.EMPTIED, name) else headline.HOLLOW
+        yield f"In {count:,} of {in_sets(changes.count(FactKind.HEALED, name))}, {name} has healed {why}"
+    held = Counter(changes.of(FactKind.BECAME_VACUOUS)) - Counter(changes.of(FactKind.EMPTIED))
     if untested := [f"{name} in {in_sets(count)}" for name, count in held.items() if name not in found.became_vacuous]:
         yield f"No longer reached or tested: {listed_briefly(untested)}"
     if names := _healed_as_redefined(found):
         yield f"Healed only as redefined, without a check of the old statement: {listed_briefly(names)}"
     if rejected := changes.only_old:
-        faulty = changes.count(Kind.FAULT_IN_DROPPED_SET)
+        faulty = changes.count(FactKind.FAULT_IN_DROPPED_SET)
         uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""
         yield f"The new spec rejects {in_sets(rejected)} that the old one accepts{uncounted}"
     if found.has_unknown_bases:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Final
 
 from model.difference import Difference
-from model.difference.facts import Fact, Kind, facts_of
+from model.difference.facts import Fact, FactKind, facts_of
 from model.difference.tally import Tally
 from model.parameters.budget import Budget
 from model.results.doubts import hidden_deadlocks
@@ -19,7 +19,7 @@ from model.results.verdict import Outcome
 
 _WORK_PER_DRAW: Final = 0.05
 """With 100 draws, a spec of one page gets about 40 further plain diffs. That shows a gain in one set of ten."""
-_GAINS: Final = (Kind.HEALED, Kind.BETTER)
+_GAINS: Final = (FactKind.HEALED, FactKind.BETTER)
 
 
 class Sample:
@@ -71,7 +71,7 @@ class Sample:
         known = {*declared.healed, *declared.better}
         wanted = [Fact(kind, name) for kind in _GAINS for name in self.tally.of(kind) if name not in known]
         if declared.effect.is_none and not wanted:
-            wanted = [Fact(Kind.EFFECT)]
+            wanted = [Fact(FactKind.EFFECT)]
         parts = {id(part): part for fact in wanted if (part := self.tally.examples.get(fact)) is not None}
         return [part for part in parts.values() if part.place.command and _is_harmless(self._selected(part))]
 

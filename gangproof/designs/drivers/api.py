@@ -36,13 +36,13 @@ from gangproof.runtime.progress import counting, shows_progress
 from model.conform.candidates import BudgetSpent
 from model.driving import playing
 from model.driving.declined import kind_text
-from model.driving.failures import Failure, Saved
-from model.driving.flaws import Flaw, other_properties, unshown_reason
+from model.driving.failures import Failure, SavedRun
+from model.driving.flaws import SoughtViolation, other_properties, unshown_reason
 from model.driving.playing import Counterexample, Played
 from model.driving.protocol import Crash
 from model.driving.replaying import replayed
-from model.driving.runs import Kind
-from model.driving.search import Search
+from model.driving.runs import FailureKind
+from model.driving.search import DriverSearch
 from model.driving.shrinking import Shrinker
 from model.driving.untaken import reasons
 from model.language import Machine
@@ -91,7 +91,7 @@ def fuzz_driver(
     stored = None if replay is None else to_replay(replay, machine(spec))
     if draws and stored:
         raise UsageError("`draws` cannot be combined with `replay`")
-    if inputs is not None and isinstance(stored, Saved):
+    if inputs is not None and isinstance(stored, SavedRun):
         raise UsageError("`inputs` cannot be combined with the `replay` of a saved run")
     if draws:
         instance_for(spec, "`draws`")
@@ -115,11 +115,11 @@ def fuzz_driver(
     subject = Subject(
         driver, built, options=options or {}, ignored=ignored, seed=seed, deadline=deadline, progress=progress
     )
-    with closing(subject), quietly(sys.stderr if isinstance(stored, Saved) else None):
+    with closing(subject), quietly(sys.stderr if isinstance(stored, SavedRun) else None):
         if isinstance(spec, Instance) and built is not chosen:
             check_receives(subject, spec)
         test = _Test(subject, chosen)
-        if isinstance(stored, Saved):
+        if isinstance(stored, SavedRun):
             test.replay(stored)
         elif isinstance(stored, Counterexample):
             usual = playing.DEFAULT_INPUTS if draws == 0 else 2 * playing.DEFAULT_INPUTS
@@ -159,7 +159,7 @@ class _Test:
             self._generate(first, shares.first, is_final=not shares.sets)
             if shares.sets and self._has_passed:
                 instance = instance_for(spec, "`draws`")
-                sets = Sets(instance, first.words.inputs, instance.values)
+                sets = Sets(instance, first.vocabulary.inputs, instance.values)
                 drawn = self._draw(Drawing(self._subject, first, sets), shares)
                 if self._has_passed:
                     self._generate(first, inputs - drawn, is_final=True)
@@ -170,20 +170,20 @@ class _Test:
         counts = self._subject.counts
         everywhere = counts.acceptance
         declined = [kind for kind in first.counts.acceptance.never_applied() if not everywhere.has_applied(kind)]
-        limits = [limit for limit in counts.arrivals.limits() if limit.is_exceeded_in(first.words.machine)]
+        limits = [limit for limit in counts.arrivals.limits() if limit.is_exceeded_in(first.vocabulary.machine)]
         limits = [limit for limit in limits if all(kind[0] != limit.action for kind in declined)]  # say it once
         self._update(
             declined=(*map(kind_text, declined), *(limit.declined for limit in limits)),
-            has_untested_input=bool(limits) or any(kind[0] in first.words.inputs for kind in declined),
+            has_untested_input=bool(limits) or any(kind[0] in first.vocabulary.inputs for kind in declined),
         )
 
-    def replay(self, saved: Saved) -> None:
+    def replay(self, saved: SavedRun) -> None:
         """Send the inputs of a saved run."""
         self._update(is_replay=True, sought=saved.sought)
         if (search := self._start(saved.unchecked)) is None:
             return
         if saved.sought:
-            search.flaw = Flaw(search.words, saved.sought)
+            search.flaw = SoughtViolation(search.vocabulary, saved.sought)
         replays = replayed(search, saved)
         self._update(
             failure=replays.failure, reason=replays.reason, replays=replays.attempts, is_obsolete=replays.is_obsolete
@@ -204,7 +204,7 @@ class _Test:
         # Other sizes would not help a driver that reports too little, or code that fails in another way.
         if failure or played.unshown or played.other_failure or not shares.sets or self._subject.is_late():
             return
-        sets = Sets(instance_for(spec, "`draws`"), first.words.inputs, given_names)
+        sets = Sets(instance_for(spec, "`draws`"), first.vocabulary.inputs, given_names)
         try:
             drawing = Drawing(self._subject, first, sets, counterexample)
             self._draw(drawing, shares)
@@ -250,16 +250,16 @@ class _Test:
     def _has_passed(self) -> bool:
         return not (self._result.failure or self._result.reason or self._result.missed_goal)
 
-    def _start(self, unchecked: tuple[str, ...]) -> Search | None:
+    def _start(self, unchecked: tuple[str, ...]) -> DriverSearch | None:
         try:
             search = self._subject.first_search(unchecked)
         except Crash as error:
-            self._update(failure=Failure(Kind.of(error), str(error)))
+            self._update(failure=Failure(FailureKind.of(error), str(error)))
             return None
-        self._update(unobserved=search.words.unobserved, unchecked=unchecked)
+        self._update(unobserved=search.vocabulary.unobserved, unchecked=unchecked)
         return search
 
-    def _generate(self, search: Search, inputs: int, *, is_final: bool) -> None:
+    def _generate(self, search: DriverSearch, inputs: int, *, is_final: bool) -> None:
         """Go on to so many inputs. Whether they have tested enough is only asked of the ``is_final`` ones."""
         counts = search.counts
         if run := search.explore(inputs):

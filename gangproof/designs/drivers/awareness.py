@@ -21,8 +21,8 @@ from gangproof.designs.specs import Instance
 from gangproof.runtime.errors import FileError
 from model.conform.candidates import BudgetSpent
 from model.driving.protocol import Misfit
-from model.driving.runs import Run
-from model.driving.search import Search
+from model.driving.runs import DriverRun
+from model.driving.search import DriverSearch
 from model.parameters.points import Point, value_of
 from model.parameters.tuples import fitted, is_numeric
 from model.results.verdict import changed
@@ -35,7 +35,7 @@ _MISINFORMED_INPUTS: Final = 1000
 class Awareness:
     """``first`` is the search that has passed at the first set."""
 
-    def __init__(self, subject: Subject, first: Search, sets: Sets) -> None:
+    def __init__(self, subject: Subject, first: DriverSearch, sets: Sets) -> None:
         self._subject = subject
         self._first = first
         self._sets = sets
@@ -55,12 +55,14 @@ class Awareness:
         """Whether the driver receives this parameter."""
         return self._signature.receives_all or name in self._signature.named
 
-    def fix_unread(self, failing: Search, run: Run) -> bool:
+    def fix_unread(self, failing: DriverSearch, run: DriverRun) -> bool:
         """Fix what differs in a failing set and has no effect on the driver, and return whether there is any."""
         if not self._signature.receives_all:
             return False
         first = self._subject.machine.parameters
-        differing = [name for name in self._drawable if failing.words.machine.parameters.get(name) != first.get(name)]
+        differing = [
+            name for name in self._drawable if failing.vocabulary.machine.parameters.get(name) != first.get(name)
+        ]
         read = {name for name in differing if name in self._signature.named or self._reads(name, failing, run)}
         unread = [name for name in differing if name not in read and not self._is_implied(name, read)]
         self.fixed += unread
@@ -88,7 +90,7 @@ class Awareness:
             for record in run.records:
                 text = repr(([pattern.arguments for pattern in record.patterns], record.state))
                 if new := unnamed.intersection(re.findall(r"\w+", text)):
-                    by_input.append(any(pattern.action in self._first.words.inputs for pattern in record.patterns))
+                    by_input.append(any(pattern.action in self._first.vocabulary.inputs for pattern in record.patterns))
                     unnamed -= new
         return bool(by_input) and all(by_input)
 
@@ -111,10 +113,10 @@ class Awareness:
             return not any(search.repeat(run).kind for run in self._first.samples)
         return False
 
-    def _reads(self, name: str, failing: Search, run: Run) -> bool:
+    def _reads(self, name: str, failing: DriverSearch, run: DriverRun) -> bool:
         """Whether another value for the driver alone changes a reply, or makes it fail at the first set."""
         given = self._subject.machine.parameters[name]
-        others = [{name: other} for other in (failing.words.machine.parameters[name], *_extremes(given))]
+        others = [{name: other} for other in (failing.vocabulary.machine.parameters[name], *_extremes(given))]
         if self._is_deterministic:
             if self._replies_change(failing, [run], {name: given}):
                 return True
@@ -132,7 +134,7 @@ class Awareness:
             return other.explore(_MISINFORMED_INPUTS) is not None
         return True
 
-    def _replies_change(self, search: Search, runs: Sequence[Run], told: Mapping[str, object]) -> bool:
+    def _replies_change(self, search: DriverSearch, runs: Sequence[DriverRun], told: Mapping[str, object]) -> bool:
         with contextlib.suppress(Misfit), self._subject.misinformed(search, told) as other:
             return any(_outcome(other.repeat(run)) != _outcome(run) for run in runs)
         return True
@@ -152,7 +154,7 @@ def check_receives(subject: Subject, instance: Instance) -> None:
             )
 
 
-def _outcome(run: Run) -> object:
+def _outcome(run: DriverRun) -> object:
     return run.exchanges, run.records, run.kind
 
 

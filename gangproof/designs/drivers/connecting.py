@@ -55,7 +55,7 @@ def connect(
 class DriverConnection:
     """A `model.driving.protocol.Connection`, which can also start its driver with other parameters."""
 
-    def __init__(self, guarded: drivers.Connection, incidents: Incidents) -> None:
+    def __init__(self, guarded: drivers.GuardedDriver, incidents: Incidents) -> None:
         self._guarded: Final = guarded
         self._incidents: Final = incidents
 
@@ -67,7 +67,7 @@ class DriverConnection:
         """Apply one input."""
         return self._ask(partial(self._guarded.perform, call))
 
-    def _ask(self, within: Callable[[float], drivers.Reply]) -> Reply:
+    def _ask(self, within: Callable[[float], drivers.DriverReply]) -> Reply:
         hangs, timeout = self._incidents.hangs, self._guarded.seconds
         is_patient = hangs.have_occurred
         started = time.monotonic()
@@ -102,6 +102,6 @@ def _engine_errors() -> Iterator[None]:
     except PolicyTimeout as error:
         raise Hang(str(error)) from None
     except PolicyError as error:
-        raise Crash(str(error)) from error.__cause__
+        raise Crash(str(error), origin=error.origin) from error.__cause__
     except InputError as error:
         raise Misfit(str(error)) from None

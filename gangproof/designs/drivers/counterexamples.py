@@ -14,7 +14,7 @@ from gangproof.runtime.arguments import StrPath, value_text
 from gangproof.runtime.errors import FileError, UsageError, UserError
 from model.difference.property_change import PropertyChange
 from model.difference.result import Difference
-from model.driving.failures import Saved
+from model.driving.failures import SavedRun
 from model.driving.playing import Counterexample
 from model.export.itf import trace_of_itf
 from model.language import Machine, PropertyKind
@@ -29,10 +29,10 @@ type Replayable = StrPath | Verdict | Difference | PropertyVerdict | PropertyCha
 _HOW_TO_WRITE = "write one with `check --trace FILE --trace-format itf`, `check --json` or `diff --json`"
 
 
-def to_replay(source: Replayable, built: Machine) -> Saved | Counterexample:
+def to_replay(source: Replayable, built: Machine) -> SavedRun | Counterexample:
     """Return its most telling run, if possible one that can be played on ``built``. Raises FileError or UsageError."""
     found = _in_file(Path(source)) if isinstance(source, str | os.PathLike) else list(_in_result(source))
-    if isinstance(found, Saved):
+    if isinstance(found, SavedRun):
         return found
     if not found:
         raise UsageError("`replay` has no counterexample; give a file, or a result in which a property is violated")
@@ -58,7 +58,7 @@ def check_playable(machine: Machine, counterexample: Counterexample) -> None:
                 raise UsageError(f"the counterexample has {word}, but the spec has not; give the same parameters")
 
 
-def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Spec:
+def at_stored_set(spec: Spec, stored: SavedRun | Counterexample) -> Spec:
     """Return ``spec`` with the stored parameters that the user has not given. Raises FileError if they do not fit."""
     # An edition brings other parameters and defaults, so one round may not be enough.
     for _ in range(2):
@@ -70,12 +70,12 @@ def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Spec:
                 raise FileError(f"the run to replay has {format_values(other)}, but {error}") from None
     built = machine(spec)
     # A counterexample may be played with another switch, such as that of a repair.
-    if isinstance(stored, Saved) and (other := _differing(built, stored, but=())):
+    if isinstance(stored, SavedRun) and (other := _differing(built, stored, but=())):
         raise FileError(f"the saved run of {stored.spec} has {format_values(other)}; give the same parameters, or none")
     return spec
 
 
-def _differing(built: Machine, stored: Saved | Counterexample, but: Collection[str]) -> dict[str, Any]:
+def _differing(built: Machine, stored: SavedRun | Counterexample, but: Collection[str]) -> dict[str, Any]:
     own = {name: value_text(value) for name, value in built.parameters.items() if name not in but}
     theirs = present_parameters(stored.parameters, built.parameters)
     differing = {name: value for name, value in theirs.items() if name in own and value_text(value) != own[name]}
@@ -111,7 +111,7 @@ def _of_trace(violated: str, trace: Trace, parameters: Mapping[str, Any]) -> Cou
     return Counterexample(violated, steps, trace.loop_start, parameters)
 
 
-def _in_file(file: Path) -> Saved | list[Counterexample]:
+def _in_file(file: Path) -> SavedRun | list[Counterexample]:
     try:
         content = json.loads(file.read_bytes())
     except OSError as error:
@@ -119,7 +119,7 @@ def _in_file(file: Path) -> Saved | list[Counterexample]:
     except (ValueError, RecursionError) as error:
         raise FileError(f"{file}: not a saved run or a trace in JSON ({error}); {_HOW_TO_WRITE}") from None
     if not isinstance(content, dict) or content.keys().isdisjoint({"states", "trace", "properties"}):
-        return Saved.of(content, file)
+        return SavedRun.of(content, file)
     try:
         found = list(_in_json(content))
     except AttributeError, LookupError, TypeError, ValueError:

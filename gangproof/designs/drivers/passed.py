@@ -12,9 +12,9 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from gangproof.runtime.arguments import value_text
-from model.driving.company import Limit
+from model.driving.concurrency import ConcurrencyLimit
 from model.driving.declined import kind_text
-from model.driving.search import Search
+from model.driving.search import DriverSearch
 from model.language import Machine
 from model.parameters.points import Point
 from model.parameters.tuples import has_flags, is_numeric, items_of
@@ -25,7 +25,7 @@ from model.results.wording import format_values
 class PassedSets:
     """``first`` is the search that has passed at the ``given`` values."""
 
-    def __init__(self, first: Search, given: Point) -> None:
+    def __init__(self, first: DriverSearch, given: Point) -> None:
         self._first = first
         self._given = given
         self._passed: list[tuple[Point, Machine]] = []
@@ -37,18 +37,18 @@ class PassedSets:
         """The sets that the answer may claim."""
         return [point for point, _ in self._passed]
 
-    def add(self, point: Point, search: Search) -> bool:
+    def add(self, point: Point, search: DriverSearch) -> bool:
         """Record a set at which no run of ``search`` has failed, and return whether it has passed."""
         declined = self._newly_declined(search)
         if declined:
-            self.skip(search.words.machine, f"the driver declined every {declined[0]}")
+            self.skip(search.vocabulary.machine, f"the driver declined every {declined[0]}")
             return False
         has_compared_something = bool(search.counts.steps or search.counts.observations)
         if has_compared_something:
-            self._passed.append((point, search.words.machine))
+            self._passed.append((point, search.vocabulary.machine))
         return has_compared_something
 
-    def withdraw_beyond(self, limit: Limit) -> None:
+    def withdraw_beyond(self, limit: ConcurrencyLimit) -> None:
         """Skip the sets with more elements than the driver takes at once. One set has too few runs to show that."""
         passed, self._passed = self._passed, []
         for point, machine in passed:
@@ -63,7 +63,7 @@ class PassedSets:
 
     def values_of(self, machine: Machine) -> str:
         """Return the values in which ``machine`` differs from the first set, as on a command line."""
-        return format_values(changed(machine.parameters, self._first.words.machine.parameters))
+        return format_values(changed(machine.parameters, self._first.vocabulary.machine.parameters))
 
     def ranges(self, fixed: Collection[str]) -> dict[str, str]:
         """Describe the values of each parameter that has had several, apart from the ``fixed`` ones."""
@@ -74,7 +74,7 @@ class PassedSets:
                 ranges[name] = _range_text([given, *values])
         return ranges
 
-    def _newly_declined(self, search: Search) -> list[str]:
+    def _newly_declined(self, search: DriverSearch) -> list[str]:
         """The inputs that the driver has always declined in ``search``, but not always at the first set."""
         never_at_first = self._first.counts.acceptance.never_applied()
         # A kind is a whole action, such as ("timeout",), or an action with one argument. `kind[:1]` is its action.

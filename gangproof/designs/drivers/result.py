@@ -10,7 +10,7 @@ from gangproof.designs.drivers.answer import document
 from gangproof.designs.drivers.json import FUZZ_DRIVER
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
-from model.driving.failures import Failure, Saved
+from model.driving.failures import Failure, SavedRun
 from model.driving.playing import Played
 from model.driving.untaken import Untaken
 from model.language import Machine
@@ -128,7 +128,7 @@ class FuzzedDriver(Answer):
     def failure_json(self) -> str:
         """Return the failing inputs as driver-run/v1."""
         assert self.failure
-        return Saved(
+        return SavedRun(
             "driver-run/v1",
             [exchange.input for exchange in self.failure.exchanges],
             spec=self.spec,

@@ -14,7 +14,7 @@ from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_in
 from gangproof.designs.drivers.subject import Subject
 from model.conform.candidates import BudgetSpent
 from model.driving.protocol import Call, Misfit
-from model.driving.runs import Run
+from model.driving.runs import DriverRun
 from model.language import Machine
 from model.parameters.draws.space import Space
 from model.parameters.points import Point, value_of
@@ -29,7 +29,7 @@ class Failing(NamedTuple):
 
     point: Point
     machine: Machine
-    run: Run
+    run: DriverRun
 
 
 class Simplifier:

@@ -11,10 +11,10 @@ from gangproof.designs.drivers.reference import REFERENCE, reference_driver, sup
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
-from model.driving.counts import Counts
-from model.driving.flaws import Flaw, other_properties
+from model.driving.counts import RunTotals
+from model.driving.flaws import SoughtViolation, other_properties
 from model.driving.protocol import Connection, Crash, Hang, Reply
-from model.driving.search import Search
+from model.driving.search import DriverSearch
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine
 from reference.external.drivers import Signature, name_of
@@ -56,16 +56,16 @@ class Subject:
             reference_driver(machine) if self.is_reference else driver, machine.parameters, options, self.incidents
         )
         self._sent = 0
-        self._counts: list[Counts] = []
+        self._counts: list[RunTotals] = []
 
     def close(self) -> None:
         """End the driver's process."""
         self._connection.close()
 
     @property
-    def counts(self) -> Counts:
+    def counts(self) -> RunTotals:
         """The totals of all searches."""
-        total = Counts()
+        total = RunTotals()
         for counts in self._counts:
             total.include(counts)
         return total
@@ -80,23 +80,23 @@ class Subject:
             return Signature(frozenset(supported_parameters(self.machine)), receives_all=False)
         return self._connection.signature()
 
-    def first_search(self, unchecked: Collection[str] = ()) -> Search:
+    def first_search(self, unchecked: Collection[str] = ()) -> DriverSearch:
         """Start the driver at the first set. Raises Crash if it crashes."""
         self._first_reply = self._start(self._connection)
-        return self._search(self._words(self.machine, self._first_reply, unchecked), self._connection)
+        return self._search(self._vocabulary(self.machine, self._first_reply, unchecked), self._connection)
 
     @contextmanager
-    def search_at(self, machine: Machine, unchecked: Collection[str]) -> Iterator[Search]:
+    def search_at(self, machine: Machine, unchecked: Collection[str]) -> Iterator[DriverSearch]:
         """Start the driver in a new process, at a further set. Raises Misfit if it refuses that."""
         with closing(self._connect(machine)) as connection:
-            yield self._search(self._words(machine, self._reply_to_start(connection), unchecked), connection)
+            yield self._search(self._vocabulary(machine, self._reply_to_start(connection), unchecked), connection)
 
     @contextmanager
-    def misinformed(self, search: Search, told: Mapping[str, object]) -> Iterator[Search]:
+    def misinformed(self, search: DriverSearch, told: Mapping[str, object]) -> Iterator[DriverSearch]:
         """Judge the driver as ``search`` does, but give it the values in ``told``. Its runs are not counted."""
-        with closing(self._connection.fresh({**search.words.machine.parameters, **told})) as connection:
-            yield Search(
-                search.words,
+        with closing(self._connection.fresh({**search.vocabulary.machine.parameters, **told})) as connection:
+            yield DriverSearch(
+                search.vocabulary,
                 connection,
                 self.seed,
                 self._check_time,
@@ -125,15 +125,15 @@ class Subject:
         except Crash:  # the first run then fails in the same way, and is shrunk like any other
             return self._first_reply
 
-    def _words(self, machine: Machine, first: Reply, unchecked: Collection[str]) -> Vocabulary:
+    def _vocabulary(self, machine: Machine, first: Reply, unchecked: Collection[str]) -> Vocabulary:
         if self.sought:
             return Vocabulary(machine, self.name, first, other_properties(machine, self.sought))
         return Vocabulary(machine, self.name, first, {*self._ignored, *unchecked})
 
-    def _search(self, words: Vocabulary, connection: Connection) -> Search:
+    def _search(self, vocabulary: Vocabulary, connection: Connection) -> DriverSearch:
         hangs = self.incidents.hangs
-        search = Search(words, connection, self.seed, self._check_time, self._show_progress, hangs=hangs)
-        search.flaw = Flaw(words, self.sought) if self.sought else None
+        search = DriverSearch(vocabulary, connection, self.seed, self._check_time, self._show_progress, hangs=hangs)
+        search.flaw = SoughtViolation(vocabulary, self.sought) if self.sought else None
         self._counts.append(search.counts)
         return search
 

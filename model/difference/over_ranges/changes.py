@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from model.difference.evidence import MostCalls
-from model.difference.facts import Fact, Kind
+from model.difference.facts import Fact, FactKind
 from model.difference.tally import Tally
 from model.parameters.points import Point
 from model.parameters.ranges.one_set import Rejection
@@ -15,32 +15,32 @@ from model.results.costs import size_of
 from model.results.covered import Covered
 
 _OF_PROPERTIES: Final = (
-    Kind.HEALED,
-    Kind.BROKE,
-    Kind.STILL,
-    Kind.WORSE,
-    Kind.PERHAPS_WORSE,
-    Kind.UNKNOWN,
-    Kind.BECAME_VACUOUS,
-    Kind.HOLLOW,
-    Kind.ONLY_AS_RESTATED,
-    Kind.ADDED,
-    Kind.REMOVED,
-    Kind.FAULT_IN_DROPPED_SET,
-    Kind.FAULT_IN_ADDED_SET,
+    FactKind.HEALED,
+    FactKind.BROKE,
+    FactKind.STILL,
+    FactKind.WORSE,
+    FactKind.PERHAPS_WORSE,
+    FactKind.UNKNOWN,
+    FactKind.BECAME_VACUOUS,
+    FactKind.HOLLOW,
+    FactKind.ONLY_AS_RESTATED,
+    FactKind.ADDED,
+    FactKind.REMOVED,
+    FactKind.FAULT_IN_DROPPED_SET,
+    FactKind.FAULT_IN_ADDED_SET,
 )
 _WORDS: Final = {
-    Kind.HOLDS: "holds",
-    Kind.VACUOUS: "vacuous",
-    Kind.UNKNOWN: "unknown",
-    Kind.REMOVED: "removed",
-    Kind.ADDED: "violated",
-    Kind.HEALED: "healed",
-    Kind.EMPTIED: "vacuous",
-    Kind.STILL: "still violated",
-    Kind.PERHAPS_WORSE: "perhaps worse",
-    Kind.WORSE: "worse",
-    Kind.BROKE: "broke",
+    FactKind.HOLDS: "holds",
+    FactKind.VACUOUS: "vacuous",
+    FactKind.UNKNOWN: "unknown",
+    FactKind.REMOVED: "removed",
+    FactKind.ADDED: "violated",
+    FactKind.HEALED: "healed",
+    FactKind.EMPTIED: "vacuous",
+    FactKind.STILL: "still violated",
+    FactKind.PERHAPS_WORSE: "perhaps worse",
+    FactKind.WORSE: "worse",
+    FactKind.BROKE: "broke",
 }
 """For a row. If a property has several facts, the last one counts."""
 
@@ -49,20 +49,20 @@ def columns(facts: Set[Fact]) -> dict[str, object]:
     """What became of each property at one set, and what the change costs there. No limit is infinity."""
     words = {str(fact.subject): word for kind, word in _WORDS.items() for fact in facts if fact.kind is kind}
     totals: dict[str, float] = {}
-    for name, figures in sorted((fact.cost for fact in facts if fact.kind is Kind.TOTAL), key=lambda cost: cost[0]):
+    for name, figures in sorted((fact.cost for fact in facts if fact.kind is FactKind.TOTAL), key=lambda cost: cost[0]):
         totals |= {f"{name}_before": size_of(figures.old), f"{name}_after": size_of(figures.new)}
     return {
         **dict(sorted(words.items())),
         **totals,
-        "old_had_fault": Fact(Kind.SOUND) not in facts,
-        "loses_run": Fact(Kind.LOSES_RUN) in facts,
-        "gains_run": Fact(Kind.GAINS_RUN) in facts,
-        "lost_actions": tuple(sorted(str(fact.subject) for fact in facts if fact.kind is Kind.LOSES_ACTION)),
+        "old_had_fault": Fact(FactKind.SOUND) not in facts,
+        "loses_run": Fact(FactKind.LOSES_RUN) in facts,
+        "gains_run": Fact(FactKind.GAINS_RUN) in facts,
+        "lost_actions": tuple(sorted(str(fact.subject) for fact in facts if fact.kind is FactKind.LOSES_ACTION)),
     }
 
 
 @dataclass(frozen=True, kw_only=True)
-class Changes:
+class RangeCounts:
     """The number of sets with each fact. If a limit has ``ended_by`` the search, they are those that it has reached."""
 
     covered: Covered
@@ -70,18 +70,18 @@ class Changes:
     costed: int
     """The sets whose most calls are known. Unless those are all, they are the ones that were compared plainly."""
     ended_by: str | None
-    rejections: Mapping[Kind | None, Rejection] = field(repr=False, compare=False)
+    rejections: Mapping[FactKind | None, Rejection] = field(repr=False, compare=False)
     defaults: Point = field(repr=False, compare=False)
     varied: Set[str] = field(repr=False, compare=False)
     """The parameters with a range, and the derived defaults that follow them."""
     one_sided: Mapping[str, str] = field(repr=False, compare=False)
     """The parameters that have a range only in the "old" or the "new" spec."""
 
-    def count(self, kind: Kind, subject: str = "") -> int:
+    def count(self, kind: FactKind, subject: str = "") -> int:
         """The number of sets with this fact."""
         return self.tally.count(kind, subject)
 
-    def of(self, kind: Kind) -> dict[str, int]:
+    def of(self, kind: FactKind) -> dict[str, int]:
         """The number of sets for each property or action that has a fact of this ``kind``."""
         return self.tally.of(kind)
 
@@ -94,36 +94,36 @@ class Changes:
     @property
     def only_old(self) -> int:
         """The sets that only the old spec accepts."""
-        return self.count(Kind.ONLY_OLD)
+        return self.count(FactKind.ONLY_OLD)
 
     @property
     def only_new(self) -> int:
         """The sets that only the new spec accepts."""
-        return self.count(Kind.ONLY_NEW)
+        return self.count(FactKind.ONLY_NEW)
 
     @property
     def sound(self) -> int:
         """The sets that both specs accept, and in which the old one has no fault."""
-        return self.count(Kind.SOUND)
+        return self.count(FactKind.SOUND)
 
     @property
     def loses_run(self) -> int:
         """The `sound` sets in which only the old spec allows some run."""
-        return self.count(Kind.LOSES_RUN)
+        return self.count(FactKind.LOSES_RUN)
 
     @property
     def gains_run(self) -> int:
         """The `sound` sets in which only the new spec allows some run."""
-        return self.count(Kind.GAINS_RUN)
+        return self.count(FactKind.GAINS_RUN)
 
     @property
     def loses_action(self) -> dict[str, int]:
         """For each action, the `sound` sets in which only the old spec can take it."""
-        return self.of(Kind.LOSES_ACTION)
+        return self.of(FactKind.LOSES_ACTION)
 
     def sets_like(self, action: str, figures: MostCalls) -> int | None:
         """The sets in which the most calls of ``action`` move in the same direction, if they were counted."""
-        if self.count(Kind.COSTED) < self.covered.searched or self.ended_by:
+        if self.count(FactKind.COSTED) < self.covered.searched or self.ended_by:
             return None
-        costs = ((fact.cost, count) for fact, count in self.tally.counts.items() if fact.kind is Kind.CALLS)
+        costs = ((fact.cost, count) for fact, count in self.tally.counts.items() if fact.kind is FactKind.CALLS)
         return sum(count for (name, own), count in costs if name == action and own.increase * figures.increase > 0)

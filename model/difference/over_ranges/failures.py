@@ -12,7 +12,7 @@ from collections.abc import Hashable, Iterator
 from typing import Final
 
 from model.difference.over_ranges.prospects import Prospects, loop_prospects, safety_prospects
-from model.difference.over_ranges.runs import Observed, RunSearch, Watch
+from model.difference.over_ranges.runs import RunFilter, RunSearch, SymbolicSide
 from model.language import PropertyKind
 from model.lowering.lower import EventKind, LiveClaim
 from model.parameters.ranges.circuit import Sets
@@ -20,7 +20,7 @@ from model.parameters.ranges.fairness import Fairness, Need
 from model.parameters.ranges.graph import States
 
 
-def in_doubt(leader: Observed, follower: Observed, name: str, among: Sets) -> Sets:
+def in_doubt(leader: SymbolicSide, follower: SymbolicSide, name: str, among: Sets) -> Sets:
     """Those of the sets ``among`` at which the leader may violate the property ``name`` in a new way."""
     doubtful = leader.graph.none
     for watch in _watches(leader, follower, name):
@@ -30,7 +30,7 @@ def in_doubt(leader: Observed, follower: Observed, name: str, among: Sets) -> Se
     return doubtful
 
 
-def _watches(leader: Observed, follower: Observed, name: str) -> Iterator[Watch | None]:
+def _watches(leader: SymbolicSide, follower: SymbolicSide, name: str) -> Iterator[RunFilter | None]:
     """Yield None if the specs state the property too differently for this proof."""
     if claims := [claim for claim in leader.program.live if claim.property.name == name]:
         theirs = {(claim.property.name, claim.property.kind, claim.shown): claim for claim in follower.program.live}
@@ -47,12 +47,12 @@ def _watches(leader: Observed, follower: Observed, name: str) -> Iterator[Watch 
     yield None if event is None or their_event is None else _FailingSteps(leader, event, follower, their_event)
 
 
-def _event(side: Observed, name: str, *kinds: EventKind) -> int | None:
+def _event(side: SymbolicSide, name: str, *kinds: EventKind) -> int | None:
     events = enumerate(side.program.events)
     return next((number for number, event in events if event.name == name and event.kind in kinds), None)
 
 
-def _failed_states(side: Observed, name: str) -> States | None:
+def _failed_states(side: SymbolicSide, name: str) -> States | None:
     """None unless it is a state that violates the property."""
     if (goal := dict(side.program.possible).get(name)) is not None:
         return side.graph.unable_to_reach(goal)
@@ -65,7 +65,7 @@ class _FailingStates:
 
     sees_idle_steps = False
 
-    def __init__(self, leader: Observed, failed: States, also_failed: States, prospects: Prospects) -> None:
+    def __init__(self, leader: SymbolicSide, failed: States, also_failed: States, prospects: Prospects) -> None:
         self._prospects: Final = prospects
         self._circuit: Final = leader.graph.diagrams.circuit
         self._failed: Final = failed
@@ -89,7 +89,7 @@ class _FailingSteps:
 
     sees_idle_steps = True
 
-    def __init__(self, leader: Observed, event: int, follower: Observed, their_event: int) -> None:
+    def __init__(self, leader: SymbolicSide, event: int, follower: SymbolicSide, their_event: int) -> None:
         self._circuit: Final = leader.graph.diagrams.circuit
         self._leader: Final = leader
         self._event: Final = event
@@ -110,7 +110,7 @@ class _FailingSteps:
         )
 
 
-def _steps_with(side: Observed, event: int, state: int) -> Iterator[tuple[Hashable, Sets]]:
+def _steps_with(side: SymbolicSide, event: int, state: int) -> Iterator[tuple[Hashable, Sets]]:
     for step in side.graph.steps(state):
         for number, condition in side.lowered[step.instance].events:
             if number == event:
@@ -126,7 +126,7 @@ class _FailingLoops:
 
     sees_idle_steps = False
 
-    def __init__(self, leader: Observed, claim: LiveClaim, follower: Observed, their_claim: LiveClaim) -> None:
+    def __init__(self, leader: SymbolicSide, claim: LiveClaim, follower: SymbolicSide, their_claim: LiveClaim) -> None:
         self._circuit: Final = leader.graph.diagrams.circuit
         self._where: Final = follower.graph.where
         self._their_claim: Final = their_claim
@@ -159,5 +159,5 @@ class _FailingLoops:
                 yield runs.hull[state] & is_excused & ~theirs.excused(other)
 
 
-def _demand(side: Observed, need: Need) -> Hashable:
+def _demand(side: SymbolicSide, need: Need) -> Hashable:
     return frozenset(side.calls[instance] for instance in need.instances), need.is_strong

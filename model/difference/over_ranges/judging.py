@@ -8,9 +8,9 @@ from collections.abc import Sequence, Set
 from dataclasses import dataclass, field, fields, replace
 
 from gangproof.runtime.errors import UsageError
-from model.difference.facts import FAULT_OF, Fact, Kind
-from model.difference.over_ranges.changes import Changes, columns
-from model.difference.over_ranges.pair import Pair
+from model.difference.facts import FAULT_OF, Fact, FactKind
+from model.difference.over_ranges.changes import RangeCounts, columns
+from model.difference.over_ranges.pair import SpecPair
 from model.difference.over_ranges.plain import Compare, PlainDiffs
 from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.over_ranges.survey import ChangeSurvey
@@ -28,7 +28,7 @@ from model.parameters.ranges.set_counts import SetCounts
 
 
 def difference_in_ranges(
-    pair: Pair,
+    pair: SpecPair,
     compare: Compare,
     budget: Budget,
     names: Sequence[str],
@@ -50,17 +50,17 @@ def difference_in_ranges(
         raise UsageError(f"there is no set to compare, because {who} rejects each{example}")
 
     tally, singly = plain.tally, plain.counts
-    if ended_by and counts.searched < singly[Fact(Kind.BOTH)]:  # the diagrams had not finished
+    if ended_by and counts.searched < singly[Fact(FactKind.BOTH)]:  # the diagrams had not finished
         counts.replace_with(singly)
     parts = _compared(tally, pair)
     summary = _unfinished(tally, parts, typical, ended_by) if ended_by else tally.summary(parts)
     covered = counts.covered(
         sizes=plain.sizes.fixed, rejection=rejection, faulty=tally.violating, is_complete=not ended_by
     )
-    changes = Changes(
+    changes = RangeCounts(
         covered=covered,
         tally=tally,
-        costed=max(tally.count(Kind.COSTED), singly[Fact(Kind.COSTED)]),
+        costed=max(tally.count(FactKind.COSTED), singly[Fact(FactKind.COSTED)]),
         rejections=plain.rejections,
         defaults=pair.shared_defaults,
         varied={*covered.ranges, *plain.old_parameters.varied, *plain.new_parameters.varied},
@@ -72,14 +72,14 @@ def difference_in_ranges(
         for part in parts
         for build, machine in zip((pair.build_old, pair.build_new), part.machines, strict=True)
     ]
-    if tally.count(Kind.COSTED) < changes.costed:  # the diagrams have given up on the figures
+    if tally.count(FactKind.COSTED) < changes.costed:  # the diagrams have given up on the figures
         summary = replace(summary, shifts=tally.shifts(singly))
     summary = replace(summary, new=replace(summary.new, assumption=pair.assumption))
     values = {item.name: getattr(summary, item.name) for item in fields(summary)}
     return DifferenceInRanges(**values, ranges=changes, find_rows=functools.partial(rows_of, census, columns, checked))
 
 
-def _compared(tally: Tally, pair: Pair) -> list[Difference]:
+def _compared(tally: Tally, pair: SpecPair) -> list[Difference]:
     """The examples that both specs accept, the nearest first."""
     one_sided = {*FAULT_OF.keys(), *FAULT_OF.values()}
     parts = {id(part): part for fact, part in tally.examples.items() if fact.kind not in one_sided}
@@ -90,7 +90,7 @@ def _unfinished(tally: Tally, parts: list[Difference], typical: tuple[Machine, M
     """The sets that were not reached are one more part, so that no property seems to hold."""
     rest = uncompared(*(parts[0].machines if parts else typical), why, is_refinement=False)
     rest = rest.in_scope(Scope("others", "The remaining sets.", {}))
-    tally.offer(rest, [Fact(Kind.EFFECT), *(Fact(Kind.UNDECIDED, change.name) for change in rest.properties)])
+    tally.offer(rest, [Fact(FactKind.EFFECT), *(Fact(FactKind.UNDECIDED, change.name) for change in rest.properties)])
     summary = tally.summary([*parts, rest])
     return replace(summary, scopes=tuple(part for part in summary.scopes if part is not rest))
 
@@ -102,10 +102,10 @@ class _Counts(SetCounts):
     facts: Counter[Fact] = field(default_factory=Counter)
 
     def add_set(self, point: Point, facts: Set[Fact]) -> None:
-        self._add(Counter(fact for fact in facts if fact.kind is not Kind.HINT))
+        self._add(Counter(fact for fact in facts if fact.kind is not FactKind.HINT))
 
     def add_chart(self, chart: Chart[Fact]) -> None:
-        self._add(Counter({fact: chart.count(fact) for fact in chart.facts if fact.kind is not Kind.HINT}))
+        self._add(Counter({fact: chart.count(fact) for fact in chart.facts if fact.kind is not FactKind.HINT}))
 
     def add_rejected(self, count: int) -> None:
         self.rejected += count
@@ -118,5 +118,5 @@ class _Counts(SetCounts):
 
     def _add(self, counts: Counter[Fact]) -> None:
         self.facts.update(counts)
-        self.searched += counts[Fact(Kind.BOTH)]
-        self.rejected += counts[Fact(Kind.ONLY_OLD)] + counts[Fact(Kind.ONLY_NEW)]
+        self.searched += counts[Fact(FactKind.BOTH)]
+        self.rejected += counts[Fact(FactKind.ONLY_OLD)] + counts[Fact(FactKind.ONLY_NEW)]

@@ -16,7 +16,7 @@ from model.parameters.tuples import items_of
 
 
 @dataclass(frozen=True)
-class Pair:
+class SpecPair:
     """A parameter that has a range in both specs has the same one."""
 
     old: Question

@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from model.difference.over_ranges.runs import Observed
+from model.difference.over_ranges.runs import SymbolicSide
 from model.language import PropertyKind
 from model.lowering.lower import LiveClaim
 from model.parameters.ranges.circuit import Sets
@@ -35,7 +35,7 @@ class Prospects:
         return found
 
 
-def loop_prospects(side: Observed, claim: LiveClaim) -> list[States]:
+def loop_prospects(side: SymbolicSide, claim: LiveClaim) -> list[States]:
     """The states from which the goal can be reached, or for `finitely_often` a state beyond all failing loops."""
     graph = side.graph
     if claim.property.kind is PropertyKind.FINITELY_OFTEN:
@@ -45,7 +45,7 @@ def loop_prospects(side: Observed, claim: LiveClaim) -> list[States]:
     return [graph.before(goals, graph.reached)]
 
 
-def safety_prospects(side: Observed, failed: States, event: int | None = None) -> list[States]:
+def safety_prospects(side: SymbolicSide, failed: States, event: int | None = None) -> list[States]:
     """The states that can become sound, and those that need never fail. A step fails if it has the ``event``."""
     graph = side.graph
     unfailed = _others(graph, failed)
@@ -62,7 +62,7 @@ def safety_prospects(side: Observed, failed: States, event: int | None = None) -
     return [graph.closure(ends, arrivals.__getitem__, unfailed) for ends in (sound, _union(sound, terminal, endless))]
 
 
-def _unfailing_steps(side: Observed, state: int, event: int | None) -> list[Edge]:
+def _unfailing_steps(side: SymbolicSide, state: int, event: int | None) -> list[Edge]:
     steps = []
     for step in side.graph.successors[state]:
         condition = None if event is None else dict(side.lowered[step.instance].events).get(event)

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from model.difference.facts import Fact, Kind
-from model.difference.over_ranges.changes import Changes
+from model.difference.facts import Fact, FactKind
+from model.difference.over_ranges.changes import RangeCounts
 from model.difference.result import Difference
 from model.results.covered import ExcludedSets
 from model.results.verdict import Verdict
@@ -21,7 +21,7 @@ class DifferenceInRanges(Difference):
     ``ranges`` has the counts, and ``scopes`` the sets that were compared plainly.
     """
 
-    ranges: Changes
+    ranges: RangeCounts
     find_rows: Callable[[float | None], list[dict[str, object]]] = field(compare=False)
     command_at: Callable[..., str] = field(default=lambda *_, **__: "", compare=False)
     has_unknown_bases: bool = False
@@ -30,7 +30,7 @@ class DifferenceInRanges(Difference):
     def with_excluded(self, others: DifferenceInRanges) -> DifferenceInRanges:
         """Add the faults of the new spec in the sets that the assumption excludes, which ``others`` is about."""
         changes = others.ranges
-        counts = Counter(changes.tally.violating) + Counter(changes.of(Kind.FAULT_IN_ADDED_SET))
+        counts = Counter(changes.tally.violating) + Counter(changes.of(FactKind.FAULT_IN_ADDED_SET))
         faulty = dict.fromkeys(change.name for change in others.counterexamples) if changes.ended_by else dict(counts)
         sets = None if changes.ended_by else changes.covered.searched + changes.only_new
         excluded = ExcludedSets(sets=sets, faulty=faulty, in_spec=" in the new spec")
@@ -39,7 +39,7 @@ class DifferenceInRanges(Difference):
     @property
     def example_of_cost(self) -> Difference | None:
         """The one of the ``scopes`` that is nearest to the defaults, among those that had no fault and lose a run."""
-        return self.ranges.tally.examples.get(Fact(Kind.LOSES_RUN))
+        return self.ranges.tally.examples.get(Fact(FactKind.LOSES_RUN))
 
     def fixed_parameters(self, side: Verdict) -> dict[str, Any]:
         return {name: value for name, value in side.changed_parameters.items() if name not in self.ranges.varied}

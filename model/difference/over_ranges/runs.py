@@ -25,7 +25,7 @@ type _Options = Sequence[tuple[int, Sets]]
 type _Pair = tuple[int, frozenset[int]]
 
 
-class Observed:
+class SymbolicSide:
     """The steps of ``own``, as a plain diff sees them: the call, and then the cells that ``other`` has too."""
 
     def __init__(self, own: Outcomes, other: Outcomes) -> None:
@@ -73,7 +73,7 @@ def _cells_by_name(outcomes: Outcomes) -> dict[tuple[str, str], tuple[int, Cell]
     }
 
 
-class Watch(Protocol):
+class RunFilter(Protocol):
     """Says which runs of the leader a `RunSearch` is for."""
 
     sees_idle_steps: bool
@@ -87,7 +87,7 @@ class Watch(Protocol):
 
 
 class AnyRun:
-    """The `Watch` for any run that the follower cannot follow."""
+    """The `RunFilter` for any run that the follower cannot follow."""
 
     sees_idle_steps = True
 
@@ -104,7 +104,7 @@ class AnyRun:
 class RunSearch:
     """Searches for runs of ``leader`` that ``follower`` lacks."""
 
-    def __init__(self, leader: Observed, follower: Observed, watch: Watch) -> None:
+    def __init__(self, leader: SymbolicSide, follower: SymbolicSide, watch: RunFilter) -> None:
         self._leader: Final = leader
         self._follower: Final = follower
         self._watch: Final = watch
@@ -134,7 +134,7 @@ class RunSearch:
                         self._arrive(after, sets & taking, steps_from(followers).get(observation, ()))
         return self._found
 
-    def _steps(self, side: Observed, state: int) -> Iterator[tuple[Hashable, int, Sets]]:
+    def _steps(self, side: SymbolicSide, state: int) -> Iterator[tuple[Hashable, int, Sets]]:
         steps = side.graph.steps(state) if self._watch.sees_idle_steps else side.graph.successors[state]
         return ((side.label(step), step.other, step.sets) for step in steps)
 

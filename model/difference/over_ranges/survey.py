@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from model.difference.facts import Fact, Kind
-from model.difference.over_ranges.pair import Pair
+from model.difference.facts import Fact, FactKind
+from model.difference.over_ranges.pair import SpecPair
 from model.difference.over_ranges.plain import PlainDiffs
 from model.difference.over_ranges.symbolic import chart_of
 from model.difference.restating import former, with_old_statements
@@ -27,25 +27,33 @@ from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
 
 _TOLD: Final = (
-    Kind.BROKE,
-    Kind.ADDED,
-    Kind.FAULT_IN_ADDED_SET,
-    Kind.STILL,
-    Kind.VIOLATED_AS_STATED,
-    Kind.HEALED,
-    Kind.BECAME_VACUOUS,
-    Kind.LOSES_RUN,
+    FactKind.BROKE,
+    FactKind.ADDED,
+    FactKind.FAULT_IN_ADDED_SET,
+    FactKind.STILL,
+    FactKind.VIOLATED_AS_STATED,
+    FactKind.HEALED,
+    FactKind.BECAME_VACUOUS,
+    FactKind.LOSES_RUN,
 )
 """An answer names a set for these, so it needs the one that is nearest to the defaults. The worst come first."""
 _INEXACT: Final = frozenset(
     {
-        Kind.HINT,
+        FactKind.HINT,
         # Only a build of the set knows its excuses and its likely slips.
-        *(Kind.HOLDS, Kind.VACUOUS, Kind.BECAME_VACUOUS, Kind.EMPTIED, Kind.HOLLOW, Kind.UNTESTED, Kind.UNDECIDED),
+        *(
+            FactKind.HOLDS,
+            FactKind.VACUOUS,
+            FactKind.BECAME_VACUOUS,
+            FactKind.EMPTIED,
+            FactKind.HOLLOW,
+            FactKind.UNTESTED,
+            FactKind.UNDECIDED,
+        ),
         # Two formulas may differ, and still be equal with the values of one set.
-        *(Kind.REDEFINED, Kind.UNCHECKED, Kind.LOST, Kind.EFFECT),
+        *(FactKind.REDEFINED, FactKind.UNCHECKED, FactKind.LOST, FactKind.EFFECT),
         # The routes prove these in different ways, or may give up.
-        *(Kind.PERHAPS_WORSE, Kind.BETTER, Kind.COSTED),
+        *(FactKind.PERHAPS_WORSE, FactKind.BETTER, FactKind.COSTED),
     }
 )
 _MAX_SOUGHT: Final = 500
@@ -95,9 +103,9 @@ class _Meanwhile:
 class ChangeSurvey:
     """Asks what the change does to the properties ``names``, or to all."""
 
-    accepted: Final = Fact(Kind.BOTH)
+    accepted: Final = Fact(FactKind.BOTH)
 
-    def __init__(self, pair: Pair, plain: PlainDiffs, budget: Budget, names: Sequence[str]) -> None:
+    def __init__(self, pair: SpecPair, plain: PlainDiffs, budget: Budget, names: Sequence[str]) -> None:
         self._pair: Final = pair
         self._plain: Final = plain
         self._tally: Final = plain.tally
@@ -119,13 +127,13 @@ class ChangeSurvey:
         return self._plain.facts_at(point)
 
     def open(self, box: Box, *, assuming: bool) -> BothOpened:
-        pair = self._pair if assuming else Pair(self._pair.old, self._pair.new)
+        pair = self._pair if assuming else SpecPair(self._pair.old, self._pair.new)
         return BothOpened(
             old=open_or_narrow(pair.build_old, box, self._budget, self._names),
             new=open_or_narrow(functools.partial(self._with_old_statements, pair), box, self._budget, self._names),
         )
 
-    def _with_old_statements(self, pair: Pair, /, **point: Any) -> Machine:
+    def _with_old_statements(self, pair: SpecPair, /, **point: Any) -> Machine:
         """The new machine as a plain diff searches it. On open numbers, it is right for each set.
 
         This also notes the redefined properties, because only here are both open machines at hand.
@@ -145,13 +153,13 @@ class ChangeSurvey:
     def chart(self, box: Box, opening: BothOpened) -> Chart[Fact]:
         meanwhile = _Meanwhile(self._plain, box, self._budget)
         chart = chart_of(box, opening.old.programs, opening.new.programs, self._budget, meanwhile)
-        self._has_calls = Fact(Kind.COSTED) in chart.facts
+        self._has_calls = Fact(FactKind.COSTED) in chart.facts
         if self._redefined and self.accepted in chart.facts:
-            return replace(chart, facts={**chart.facts, Fact(Kind.EFFECT): chart.facts[self.accepted]})
+            return replace(chart, facts={**chart.facts, Fact(FactKind.EFFECT): chart.facts[self.accepted]})
         return chart
 
     def is_exact(self, fact: Fact) -> bool:
-        return self._has_calls if fact.kind in (Kind.CALLS, Kind.TOTAL) else fact.kind not in _INEXACT
+        return self._has_calls if fact.kind in (FactKind.CALLS, FactKind.TOTAL) else fact.kind not in _INEXACT
 
     def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
         """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet.
@@ -159,19 +167,19 @@ class ChangeSurvey:
         The caller compares each set before it asks for the next.
         """
         told = [fact for kind in _TOLD for fact in chart.facts if fact.kind is kind]
-        told += [Fact(Kind.CALLS, cost) for cost in greatest_changes(chart.facts)]
+        told += [Fact(FactKind.CALLS, cost) for cost in greatest_changes(chart.facts)]
         yield from (chart.diagrams.nearest(chart.facts[fact]) for fact in told)
         for fact, sets in chart.facts.items():
-            if fact not in self._tally.examples and fact.kind not in (Kind.VACUOUS, Kind.CALLS, Kind.TOTAL):
+            if fact not in self._tally.examples and fact.kind not in (FactKind.VACUOUS, FactKind.CALLS, FactKind.TOTAL):
                 yield chart.diagrams.nearest(sets)
         for fact, sets in chart.facts.items():
             name = str(fact.subject)
-            if fact.kind is Kind.BETTER:
+            if fact.kind is FactKind.BETTER:
                 yield from self._until(fact, chart.sample(sets, _MAX_SOUGHT_BETTER))
-            elif fact.kind in (Kind.HOLDS, Kind.STILL) and name in self._unchecked:
+            elif fact.kind in (FactKind.HOLDS, FactKind.STILL) and name in self._unchecked:
                 # `x <= a` and `x <= a + a // 7` are the same statement below `a=7`.
-                yield from self._seek(Fact(Kind.LOST, name), chart, sets, "may be redefined")
-            elif fact.kind is Kind.UNTESTED and Fact(Kind.HOLDS, name) not in self._tally.examples:
+                yield from self._seek(Fact(FactKind.LOST, name), chart, sets, "may be redefined")
+            elif fact.kind is FactKind.UNTESTED and Fact(FactKind.HOLDS, name) not in self._tally.examples:
                 yield from self._seek(fact, chart, sets, "may be vacuous without an excuse")
 
     def _seek(self, fact: Fact, chart: Chart[Fact], sets: Sets, doubt: str) -> Iterator[Numbers]:

@@ -9,9 +9,9 @@ from typing import Final
 
 from model.difference.costs import shared_costs
 from model.difference.evidence import MostCalls
-from model.difference.facts import FAULT_OF, HIDDEN_DEADLOCK, Fact, Kind
+from model.difference.facts import FAULT_OF, HIDDEN_DEADLOCK, Fact, FactKind
 from model.difference.over_ranges.failures import in_doubt
-from model.difference.over_ranges.runs import AnyRun, Observed, RunSearch
+from model.difference.over_ranges.runs import AnyRun, RunSearch, SymbolicSide
 from model.difference.restating import former
 from model.language import PropertyKind
 from model.parameters.budget import Budget
@@ -56,8 +56,8 @@ def chart_of(
     old_statements = set(map(former, names_before)) - names_before
     paths = [_Paths(old, new) for old in before for new in after if (old.sets & new.sets).satisfiable()]
     found = itertools.chain(
-        *(_of_one_spec(Kind.ONLY_OLD, old, old.of, old.sets & ~in_new) for old in before),
-        *(_of_one_spec(Kind.ONLY_NEW, new, new.of.keys() - old_statements, new.sets & ~in_old) for new in after),
+        *(_of_one_spec(FactKind.ONLY_OLD, old, old.of, old.sets & ~in_new) for old in before),
+        *(_of_one_spec(FactKind.ONLY_NEW, new, new.of.keys() - old_statements, new.sets & ~in_old) for new in after),
         *(path.facts() for path in paths),
     )
     facts: defaultdict[Fact, Sets] = defaultdict(lambda: diagrams.circuit.false)
@@ -67,16 +67,16 @@ def chart_of(
     has_costs = any(program.machine.costs for program in news)
     share = _SHARE_FOR_COSTS if has_costs else _SHARE_FOR_CALLS
     with budget.trying_within(share * max(_LEAST_WORK_OF_A_CHART, budget.spent - spent)):
-        differing = facts[Fact(Kind.OLD_RUN)] | facts[Fact(Kind.NEW_RUN)]
+        differing = facts[Fact(FactKind.OLD_RUN)] | facts[Fact(FactKind.NEW_RUN)]
         costs = [cost for path in paths for cost in path.costs(differing)]
-        for fact, sets in [*costs, (Fact(Kind.COSTED), facts[Fact(Kind.BOTH)])]:
+        for fact, sets in [*costs, (Fact(FactKind.COSTED), facts[Fact(FactKind.BOTH)])]:
             facts[fact] |= sets
-    unproved = (sets for fact, sets in facts.items() if fact.kind is Kind.PERHAPS_WORSE)
+    unproved = (sets for fact, sets in facts.items() if fact.kind is FactKind.PERHAPS_WORSE)
     doubtful = some([*unproved, *(side.doubtful for side in (*before, *after))])
     return Chart(box, diagrams, inhabited(facts), doubtful)
 
 
-def _of_one_spec(only: Kind, side: Outcomes, names: Iterable[str], sets: Sets) -> _Facts:
+def _of_one_spec(only: FactKind, side: Outcomes, names: Iterable[str], sets: Sets) -> _Facts:
     yield Fact(only), sets
     for name in sorted(names):
         violating = sets & side.of[name][Outcome.VIOLATED]
@@ -91,21 +91,21 @@ class _Paths:
         self._old: Final = old
         self._new: Final = new
         self._sets: Final = old.sets & new.sets
-        self._before: Final = Observed(old, new)
-        self._after: Final = Observed(new, old)
+        self._before: Final = SymbolicSide(old, new)
+        self._after: Final = SymbolicSide(new, old)
         self._circuit: Final = old.search.graph.diagrams.circuit
 
     def facts(self) -> _Facts:
         """Yield all facts but the most calls."""
         old, new = self._old, self._new
-        yield Fact(Kind.BOTH), self._sets
-        yield Fact(Kind.HINT, self), self._sets  # only a plain diff sees what these two paths declare differently
+        yield Fact(FactKind.BOTH), self._sets
+        yield Fact(FactKind.HINT, self), self._sets  # only a plain diff sees what these two paths declare differently
         for name in old.of | new.of:
             yield from ((Fact(kind, name), sets & self._sets) for kind, sets in self._of_property(name))
         yield from self._of_runs()
         yield HIDDEN_DEADLOCK, new.search.hiding_a_deadlock() & self._sets
         for word, side in (("old", old), ("new", new)):
-            yield from ((Fact(Kind.HINT, (word, key)), sets & self._sets) for key, sets in side.cases.items())
+            yield from ((Fact(FactKind.HINT, (word, key)), sets & self._sets) for key, sets in side.cases.items())
 
     def costs(self, differing: Sets) -> _Facts:
         """Yield the totals of the costs, and the most calls that change, which needs ``differing`` runs."""
@@ -114,53 +114,53 @@ class _Paths:
         before, after = (CostCounter(side.opened, side.search.graph, among) for side in (self._old, self._new))
         for name in named:
             for figures, sets in _paired(before.totals(name), after.totals(name)):
-                yield Fact(Kind.TOTAL, (name, figures)), sets
+                yield Fact(FactKind.TOTAL, (name, figures)), sets
                 if figures.increase:
-                    yield from ((Fact(Kind.CALLS, (name, figures)), sets), (Fact(Kind.EFFECT), sets))
+                    yield from ((Fact(FactKind.CALLS, (name, figures)), sets), (Fact(FactKind.EFFECT), sets))
         for name in dict.fromkeys(call[0] for call in (*self._before.calls, *self._after.calls)):
             for figures, sets in _paired(before.most_calls(name), after.most_calls(name)):
                 if figures.increase and name not in named:
-                    yield Fact(Kind.CALLS, (name, figures)), sets
+                    yield Fact(FactKind.CALLS, (name, figures)), sets
 
-    def _of_property(self, name: str) -> Iterator[tuple[Kind, Sets]]:
+    def _of_property(self, name: str) -> Iterator[tuple[FactKind, Sets]]:
         old, new = self._old, self._new
         if name not in new.of:
-            yield Kind.REMOVED, old.of[name][Outcome.VIOLATED]
-            yield Kind.UNKNOWN, old.of[name][Outcome.UNKNOWN]
+            yield FactKind.REMOVED, old.of[name][Outcome.VIOLATED]
+            yield FactKind.UNKNOWN, old.of[name][Outcome.UNKNOWN]
             return
         now: _ByOutcome = new.of[name]
-        yield Kind.VIOLATED_AS_STATED, now[Outcome.VIOLATED]
+        yield FactKind.VIOLATED_AS_STATED, now[Outcome.VIOLATED]
         name_after = former(name) if former(name) in new.of.keys() - old.of.keys() else name
         if name_after != name:
-            yield Kind.ONLY_AS_RESTATED, new.of[name_after][Outcome.VIOLATED] & ~now[Outcome.VIOLATED]
+            yield FactKind.ONLY_AS_RESTATED, new.of[name_after][Outcome.VIOLATED] & ~now[Outcome.VIOLATED]
             now = _worse(own=now, as_before=new.of[name_after])
-        yield Kind.HOLDS, now[Outcome.HOLDS]
-        yield Kind.VACUOUS, now[Outcome.VACUOUS]
-        yield from ((kind, now[Outcome.UNKNOWN]) for kind in (Kind.UNKNOWN, Kind.UNDECIDED))
+        yield FactKind.HOLDS, now[Outcome.HOLDS]
+        yield FactKind.VACUOUS, now[Outcome.VACUOUS]
+        yield from ((kind, now[Outcome.UNKNOWN]) for kind in (FactKind.UNKNOWN, FactKind.UNDECIDED))
         if name not in old.of:
-            yield Kind.ADDED, now[Outcome.VIOLATED]
-            yield Kind.UNTESTED, now[Outcome.VACUOUS] if name in new.opened.required else self._circuit.false
+            yield FactKind.ADDED, now[Outcome.VIOLATED]
+            yield FactKind.UNTESTED, now[Outcome.VACUOUS] if name in new.opened.required else self._circuit.false
             return
         was = old.of[name]
-        yield Kind.UNKNOWN, was[Outcome.UNKNOWN]
-        yield Kind.UNDECIDED, was[Outcome.UNKNOWN] & ~now[Outcome.HOLDS]
-        yield Kind.BROKE, (was[Outcome.HOLDS] | was[Outcome.VACUOUS]) & now[Outcome.VIOLATED]
+        yield FactKind.UNKNOWN, was[Outcome.UNKNOWN]
+        yield FactKind.UNDECIDED, was[Outcome.UNKNOWN] & ~now[Outcome.HOLDS]
+        yield FactKind.BROKE, (was[Outcome.HOLDS] | was[Outcome.VACUOUS]) & now[Outcome.VIOLATED]
         healed = was[Outcome.VIOLATED] & (now[Outcome.HOLDS] | now[Outcome.VACUOUS])
-        yield Kind.HEALED, healed
-        yield from ((Kind.HOLLOW, healed & sets) for sets in self._lost_triggers(name, name_after, healed))
+        yield FactKind.HEALED, healed
+        yield from ((FactKind.HOLLOW, healed & sets) for sets in self._lost_triggers(name, name_after, healed))
         if name in new.opened.required:
             yield from self._of_vacuity(name, (was[Outcome.HOLDS] | healed) & now[Outcome.VACUOUS], healed)
         still = was[Outcome.VIOLATED] & now[Outcome.VIOLATED] & self._sets
         if still.satisfiable():
-            yield Kind.STILL, still
-            yield from self._of_trend(name, still) if name_after == name else [(Kind.PERHAPS_WORSE, still)]
+            yield FactKind.STILL, still
+            yield from self._of_trend(name, still) if name_after == name else [(FactKind.PERHAPS_WORSE, still)]
 
-    def _of_vacuity(self, name: str, untested: Sets, healed: Sets) -> Iterator[tuple[Kind, Sets]]:
-        yield Kind.UNTESTED, untested
+    def _of_vacuity(self, name: str, untested: Sets, healed: Sets) -> Iterator[tuple[FactKind, Sets]]:
+        yield FactKind.UNTESTED, untested
         (claim,) = (claim for claim in self._new.opened.machine.properties if claim.name == name)
         if claim.kind is not PropertyKind.FINITELY_OFTEN:
-            yield Kind.BECAME_VACUOUS, untested
-            yield from ((kind, untested & healed) for kind in (Kind.EMPTIED, Kind.HOLLOW))
+            yield FactKind.BECAME_VACUOUS, untested
+            yield from ((kind, untested & healed) for kind in (FactKind.EMPTIED, FactKind.HOLLOW))
 
     def _lost_triggers(self, name: str, name_after: str, healed: Sets) -> Iterator[Sets]:
         """Yield the sets at which the new spec lacks a trigger that led to a violation."""
@@ -172,11 +172,11 @@ class _Paths:
                 violated = self._old.search.violating_claims.get((name, claim.shown), self._circuit.false)
                 yield violated & ~self._new.search.having([claim.trigger])
 
-    def _of_trend(self, name: str, still: Sets) -> Iterator[tuple[Kind, Sets]]:
+    def _of_trend(self, name: str, still: Sets) -> Iterator[tuple[FactKind, Sets]]:
         """The diagrams prove only that it is no worse. A plain diff must show that it is worse, or better."""
         perhaps_worse = in_doubt(self._after, self._before, name, still)
-        yield Kind.PERHAPS_WORSE, perhaps_worse
-        yield Kind.BETTER, in_doubt(self._before, self._after, name, still & ~perhaps_worse)
+        yield FactKind.PERHAPS_WORSE, perhaps_worse
+        yield FactKind.BETTER, in_doubt(self._before, self._after, name, still & ~perhaps_worse)
 
     def _of_runs(self) -> _Facts:
         old, new, any_run = self._old, self._new, AnyRun(self._circuit)
@@ -184,15 +184,15 @@ class _Paths:
         loses_run = RunSearch(self._before, self._after, any_run).sets_with_a_run(self._sets)
         gains_run = RunSearch(self._after, self._before, any_run).sets_with_a_run(self._sets)
         variables = {frozenset(variable.name for variable in side.opened.machine.variables) for side in (old, new)}
-        yield Fact(Kind.EFFECT), loses_run | gains_run if len(variables) == 1 else self._sets
-        yield Fact(Kind.OLD_RUN), loses_run
-        yield Fact(Kind.NEW_RUN), gains_run
-        yield Fact(Kind.SOUND), sound
-        yield Fact(Kind.LOSES_RUN), sound & loses_run
-        yield Fact(Kind.GAINS_RUN), sound & gains_run
+        yield Fact(FactKind.EFFECT), loses_run | gains_run if len(variables) == 1 else self._sets
+        yield Fact(FactKind.OLD_RUN), loses_run
+        yield Fact(FactKind.NEW_RUN), gains_run
+        yield Fact(FactKind.SOUND), sound
+        yield Fact(FactKind.LOSES_RUN), sound & loses_run
+        yield Fact(FactKind.GAINS_RUN), sound & gains_run
         for action in old.opened.machine.actions:
             fired, fires = (side.cases.get(("action", action.name), self._circuit.false) for side in (old, new))
-            yield Fact(Kind.LOSES_ACTION, action.name), sound & fired & ~fires
+            yield Fact(FactKind.LOSES_ACTION, action.name), sound & fired & ~fires
 
 
 def _paired(before: Totals, after: Totals) -> Iterator[tuple[MostCalls, Sets]]:

@@ -9,18 +9,18 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from reference.errors import InputError
-from reference.external.program import Process, Program
+from reference.external.program import Program, ProgramProcess
 
 _SECONDS: Final = 3600
 """The timeout of the driver or policy that asks ends a hang earlier."""
-_IDLE: Final[dict[tuple[int, str], Process]] = {}
+_IDLE: Final[dict[tuple[int, str], ProgramProcess]] = {}
 """By the process that started it, because a fork must not share its parent's program."""
 
 
 def ask(program: str, **request: object) -> Any:
     """Return the answer to one request. The program stays alive, since its start takes longer than most answers."""
     key = os.getpid(), program
-    process = _IDLE.pop(key, None) or Process(Program.parse(shlex.quote(program)), {})
+    process = _IDLE.pop(key, None) or ProgramProcess(Program.parse(shlex.quote(program)), {})
     try:
         answer = json.loads(process.ask(request, _SECONDS))
     except BaseException:

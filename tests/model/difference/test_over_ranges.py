@@ -12,7 +12,7 @@ from gangproof import Between, Outcome
 from gangproof.designs.diff.ranges_counts import property_table
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UserError
-from model.difference.facts import Fact, Kind
+from model.difference.facts import Fact, FactKind
 from model.difference.over_ranges import symbolic
 from model.difference.property_change import Trend
 from model.language import SpecError, choose, require
@@ -218,8 +218,12 @@ def test_what_the_diagrams_prove_no_worse_is_no_worse_in_a_plain_diff(examples):
         members = list(itertools.product(*BOX.ranges.values()))
         proved = {}  # one set for each combination of properties that are proved although the runs differ
         for numbers, facts in zip(members, chart.facts_of(members), strict=True):
-            names = {name for kind, name in facts if kind is Kind.STILL and Fact(Kind.PERHAPS_WORSE, name) not in facts}
-            if names and facts & {Fact(Kind.OLD_RUN), Fact(Kind.NEW_RUN)}:
+            names = {
+                name
+                for kind, name in facts
+                if kind is FactKind.STILL and Fact(FactKind.PERHAPS_WORSE, name) not in facts
+            }
+            if names and facts & {Fact(FactKind.OLD_RUN), Fact(FactKind.NEW_RUN)}:
                 proved[frozenset(names)] = BOX.point(numbers)
         for names, point in proved.items():
             found = gangproof.diff(old, new, **point)

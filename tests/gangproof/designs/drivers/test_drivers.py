@@ -19,7 +19,7 @@ from gangproof.cli import run
 from gangproof.designs.drivers.connecting import connect
 from gangproof.testing import assert_conforms, state_machine
 from model.conform import conform
-from model.driving.runs import Kind, Run
+from model.driving.runs import DriverRun, FailureKind
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine, Sort, choose, require
 from model.results.trace import named_state
@@ -56,15 +56,15 @@ def test_a_correct_scheduler_passes(size, quota):
 @pytest.mark.parametrize(
     ("driver", "kind", "length"),
     [
-        (OverQuota, Kind.STEP, 2),
-        (LostWakeUp, Kind.URGENT, 4),
-        (changed(observed=lambda _: {"reals[app1,node1]": 0}), Kind.STATE, 2),
-        (changed(observed=lambda _: {"state[app1]": "RUNNING"}), Kind.STATE, 0),
-        (changed(observed=lambda _: {"state[app1]": None}), Kind.VALUE, 0),
-        (changed(perform=lambda _, action, app: [("allocate", app, None)]), Kind.VALUE, 1),
-        (changed(perform=lambda _, action, app: [{f"state[{app}]": "NEW"}]), Kind.STATE, 1),
-        (changed(perform=lambda *_: 1 / 0), Kind.CRASH, 1),
-        (changed(urgent=property(lambda self: self.missing)), Kind.CRASH, 0),
+        (OverQuota, FailureKind.STEP, 2),
+        (LostWakeUp, FailureKind.URGENT, 4),
+        (changed(observed=lambda _: {"reals[app1,node1]": 0}), FailureKind.STATE, 2),
+        (changed(observed=lambda _: {"state[app1]": "RUNNING"}), FailureKind.STATE, 0),
+        (changed(observed=lambda _: {"state[app1]": None}), FailureKind.VALUE, 0),
+        (changed(perform=lambda _, action, app: [("allocate", app, None)]), FailureKind.VALUE, 1),
+        (changed(perform=lambda _, action, app: [{f"state[{app}]": "NEW"}]), FailureKind.STATE, 1),
+        (changed(perform=lambda *_: 1 / 0), FailureKind.CRASH, 1),
+        (changed(urgent=property(lambda self: self.missing)), FailureKind.CRASH, 0),
     ],
 )
 def test_a_failure_is_shrunk_saved_and_shown(driver, kind, length):
@@ -185,7 +185,7 @@ def test_a_deep_bug_is_found(fails, length):
 
 def test_a_property_is_checked_unless_it_is_ignored():
     failure = gangproof.fuzz_driver(pool, Pool, most=2).failure
-    assert (failure.kind, len(failure.trace), bool(failure.trace.evidence)) == (Kind.PROPERTY, 3, True)
+    assert (failure.kind, len(failure.trace), bool(failure.trace.evidence)) == (FailureKind.PROPERTY, 3, True)
     assert_conforms(pool, Pool, most=2, ignore="bounded", inputs=200)
 
 
@@ -211,7 +211,7 @@ def test_a_set_and_an_integer_are_python_values(forgets):
             self.observed = {"seen": earlier | {job}, "level": level}
 
     failure = gangproof.fuzz_driver(marks, Marks, inputs=100).failure
-    assert (failure and (failure.kind, len(failure.exchanges))) == ((Kind.STATE, 2) if forgets else None)
+    assert (failure and (failure.kind, len(failure.exchanges))) == ((FailureKind.STATE, 2) if forgets else None)
 
 
 def test_an_input_that_leaves_a_range_is_a_violation():
@@ -260,13 +260,13 @@ def test_each_run_is_judged_as_conform_judges_its_log(machine, seed):
 
     driver, ignored = connect(Erratic, {}, {}), [each.name for each in machine.properties if draw.random() < 0.7]
     words = Vocabulary(machine, "erratic", driver.start(0), ignored)
-    judged = Run(words, driver, 0)
+    judged = DriverRun(words, driver, 0)
     while judged.offers and len(judged.exchanges) < 8:
         judged.send(("tick",))
     found = conform(machine, replace(words.tracker.header, records=tuple(judged.records)))
     assert semantics.replay(found.run) is None
-    assert found.matched == len(judged.records) - (judged.kind not in (None, Kind.PROPERTY))
-    assert any(each.property not in ignored for each in found.broken) == (judged.kind is Kind.PROPERTY)
+    assert found.matched == len(judged.records) - (judged.kind not in (None, FailureKind.PROPERTY))
+    assert any(each.property not in ignored for each in found.broken) == (judged.kind is FailureKind.PROPERTY)
 
 
 def test_the_printed_command_repeats_the_failure(capsys):

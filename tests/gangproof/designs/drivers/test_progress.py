@@ -6,7 +6,7 @@ import json
 import pytest
 
 import gangproof
-from model.driving.runs import Kind
+from model.driving.runs import FailureKind
 from model.language import Machine, Sort, any_, require
 from tests.helpers.gangproof.drivers import Driver, LostWakeUp
 
@@ -215,4 +215,4 @@ def test_a_step_can_be_required_for_one_argument(base):
 
     failure = gangproof.fuzz_driver("gang", Strict, apps=3, inputs=300 if base is Driver else None).failure
     assert bool(failure) == (base is LostWakeUp)
-    assert not failure or (failure.kind is Kind.URGENT and "allocate(app2, " in failure.message)
+    assert not failure or (failure.kind is FailureKind.URGENT and "allocate(app2, " in failure.message)

@@ -17,7 +17,7 @@ import psutil
 import pytest
 
 import gangproof
-from model.driving.runs import Kind
+from model.driving.runs import FailureKind
 from model.language import Machine, Sort, all_, require
 
 pytestmark = pytest.mark.extended
@@ -100,7 +100,7 @@ def test_a_spec_that_is_too_small_for_most_runs_is_no_pass(driver):
 
 @pytest.mark.parametrize("step", [("fail", "record3"), ("create", "other"), ("create", "record0")])
 def test_another_unknown_element_is_a_violation(step):
-    assert gangproof.fuzz_driver(records, ticking(lambda _: [step]), inputs=50).failure.kind is Kind.VALUE
+    assert gangproof.fuzz_driver(records, ticking(lambda _: [step]), inputs=50).failure.kind is FailureKind.VALUE
 
 
 def test_a_node_that_does_not_exist_is_a_violation():
@@ -110,7 +110,7 @@ def test_a_node_that_does_not_exist_is_a_violation():
         def perform(self, _, app):
             return [("allocate", app, "node3")]
 
-    assert gangproof.fuzz_driver("gang", Phantom, nodes=2, inputs=50).failure.kind is Kind.VALUE
+    assert gangproof.fuzz_driver("gang", Phantom, nodes=2, inputs=50).failure.kind is FailureKind.VALUE
 
 
 def test_every_alternative_is_explained():

@@ -5,7 +5,8 @@ But no two gangs ever meet in it, and a test with seven gangs has only tested on
 
 An input is an *arrival* if the cells of its first argument still have their initial values. Its *company* is the number
 of other elements of that sort that are under way. Those have left their initial values, and either an action is enabled
-for them or they change later in the run. A driver has a `Limit` if it keeps declining arrivals in a company in which it
+for them or they change later in the run.
+A driver has a `ConcurrencyLimit` if it keeps declining arrivals in a company in which it
 has never applied one.
 """
 
@@ -15,7 +16,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from model.conform.tracking import least_state
-from model.driving.runs import Run
+from model.driving.runs import DriverRun
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine
 
@@ -23,7 +24,7 @@ _OFTEN: Final = 10
 """Refusals in fewer runs may only have come at a bad time."""
 
 
-class Limit(NamedTuple):
+class ConcurrencyLimit(NamedTuple):
     """The driver has had at ``most`` so many elements of a ``sort`` at once, because it declines ``action`` then."""
 
     sort: str
@@ -45,16 +46,16 @@ class Arrivals:
     """By sort, the ``largest`` company of an applied arrival. ``declined`` counts the runs with each refusal."""
 
     largest: Counter[str] = field(default_factory=Counter)
-    declined: Counter[Limit] = field(default_factory=Counter)
+    declined: Counter[ConcurrencyLimit] = field(default_factory=Counter)
 
     def include(self, other: Arrivals) -> None:
         """Add the arrivals of another run or search."""
         self.largest |= other.largest
         self.declined += other.declined
 
-    def limits(self) -> list[Limit]:
+    def limits(self) -> list[ConcurrencyLimit]:
         """Return the limit of each sort that has one."""
-        beyond: defaultdict[str, list[Limit]] = defaultdict(list)
+        beyond: defaultdict[str, list[ConcurrencyLimit]] = defaultdict(list)
         for refusal in self.declined.elements():
             if refusal.most > self.largest[refusal.sort]:
                 beyond[refusal.sort].append(refusal)
@@ -62,12 +63,12 @@ class Arrivals:
         return [refusal._replace(most=self.largest[refusal.sort] + 1) for refusal in often]
 
 
-class Company:
+class ConcurrencyMeter:
     """Measures the arrivals of runs at one set of sizes."""
 
-    def __init__(self, words: Vocabulary) -> None:
-        self._tracker: Final = words.tracker
-        self._sorts: Final = words.machine.sorts
+    def __init__(self, vocabulary: Vocabulary) -> None:
+        self._tracker: Final = vocabulary.tracker
+        self._sorts: Final = vocabulary.machine.sorts
         self._bits: Final[defaultdict[str, defaultdict[object, int]]] = defaultdict(lambda: defaultdict(int))
         """By sort and element, the bits of its cells in a packed state."""
         for cell, bits in self._tracker.cell_bits:
@@ -77,7 +78,7 @@ class Company:
         self._sort_of: Final = {element: sort for sort, elements in self._bits.items() for element in elements}
         self._able: Final = functools.lru_cache(20_000)(self._elements_with_a_step)
 
-    def arrivals(self, run: Run) -> Arrivals:
+    def arrivals(self, run: DriverRun) -> Arrivals:
         """Return those of a run that has ended."""
         arrivals = Arrivals()
         attempts = run.evidence.attempts
@@ -97,7 +98,7 @@ class Company:
             if is_applied:
                 arrivals.largest[sort] = max(arrivals.largest[sort], company)
             else:
-                arrivals.declined[Limit(sort, company, str(call[0]))] = 1
+                arrivals.declined[ConcurrencyLimit(sort, company, str(call[0]))] = 1
         return arrivals
 
     def _elements_with_a_step(self, state: int) -> frozenset[str]:

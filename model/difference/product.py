@@ -12,9 +12,9 @@ from typing import Final
 
 import numpy as np
 
-from model.difference.graphs import Mask, Path, graph_of, mask_of
+from model.difference.graphs import GraphPath, Mask, graph_of, mask_of
 from model.difference.pairs import EMPTY, ClosestFollower, Pairs
-from model.difference.sides import CHUNK, Check, Side, labels_of
+from model.difference.sides import CHUNK, CheckLimits, Side, labels_of
 from model.explore.graph import Graph
 from model.explore.traces.steps import Numbers
 from model.language import Action
@@ -42,7 +42,7 @@ def _common(old: Action, new: Action) -> list[tuple[int, int]]:
     return [(position, places[symbol.name]) for position, symbol in enumerate(old.symbols) if symbol.name in places]
 
 
-class Together:
+class ProductGraph:
     """Node i of ``graph`` is the pair of the leader's state ``states[i]`` and the follower's set ``sets[i]``.
 
     The follower refuses the edges ``refused``, which leave the nodes ``refusing``. Specs whose states drift apart can
@@ -50,7 +50,7 @@ class Together:
     not ``complete``, and ``limit`` says why.
     """
 
-    def __init__(self, leader: Side, side: Side, max_pairs: int, check: Check) -> None:
+    def __init__(self, leader: Side, side: Side, max_pairs: int, check: CheckLimits) -> None:
         self.leader: Final = leader
         self.follower: Final = ClosestFollower(side)
         self.budget: Final = leader.budget
@@ -122,7 +122,7 @@ class Together:
         """Return whether one of these ``states`` of the follower looks like the leader's state at ``node``."""
         return bool((self.follower.side.classes[states] == self.leader.classes[self.states[node]]).any())
 
-    def trace(self, path: Path, loop: tuple[int, ...] | None = None) -> Trace:
+    def trace(self, path: GraphPath, loop: tuple[int, ...] | None = None) -> Trace:
         """Return the leader's run along ``path``. With the instances of a ``loop``, it is a lasso."""
         instances = [*self.graph.instances[list(path.edges)].tolist(), *(loop or ())]
         trace = self.leader.semantics.run(self.leader.raw(int(self.states[path.start])), instances)
