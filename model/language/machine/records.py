@@ -19,8 +19,7 @@ from model.language.machine.provenance import Provenance
 from model.language.machine.traps import check_code
 from model.language.python.errors import SpecError
 from model.language.slips import Audit
-from model.language.terms.environments import Environment, spec_frames
-from model.language.terms.identity import is_users_identity_test
+from model.language.terms.environments import spec_frames
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -67,8 +66,8 @@ class SourceRecord:
     def _check_code(self, function: FunctionType, variables: Collection[str] = ()) -> None:
         scopes = [code for code, _ in self._audit.scopes.values()]
         self._audit.note_functions(check_code(function, variables, scopes))
-        if not (self._audit.may_test_identity or owner_of(function).is_shipped):
-            self._audit.may_test_identity = Environment(function).may_call_any(is_users_identity_test)
+        if not owner_of(function).is_shipped:
+            self._audit.watched = self._audit.watched.including(function)
 
     def _out_of_date(self) -> OutOfDate | None:
         return out_of_date(self._provenance, self._audit.scopes.values())

@@ -269,12 +269,15 @@ class _Code:
         return is_certain and self._is_element(operand_before(self.instructions, stores[0]))
 
     def _is_of_the_state(self, operand: range, other: range) -> bool:
-        """Whether ``operand`` is a set, a mapping or the like, or else a variable while ``other`` is not None."""
+        """Whether ``operand is other`` certainly tests a value of the state, and does not look for a marker."""
         against = self.instructions[other.start]
         is_none = len(other) == 1 and against.opname == "LOAD_CONST" and against.argval is None
         held, length = self._held(operand)
         if isinstance(held, Handle):  # node[p] is None
             return True
+        if isinstance(held, VariableBase) and self.instructions[operand.stop - 1].opname == "BINARY_SUBSCR":
+            member, member_length = self._held(other)
+            return member_length == len(other) and type(member) is held.domain  # phase[j] is Phase.DONE
         return not is_none and length == len(operand) and isinstance(held, (Expr, VariableBase, Table))
 
     def _held(self, operand: range) -> tuple[object, int]:

@@ -74,14 +74,24 @@ class SpecError(UserError):
 ERRORS: ContextVar[list[SpecError] | None] = ContextVar("the errors made in the open body", default=None)
 
 
-def nodes_at(at: Location) -> list[ast.expr | ast.stmt]:
+def nodes_at(at: Location) -> tuple[ast.expr | ast.stmt, ...]:
     """The statements and expressions that span the line of ``at``; none if its file cannot be parsed."""
+    return _nodes_by_line("".join(linecache.getlines(at.file))).get(at.line, ())
+
+
+@functools.lru_cache(maxsize=100)
+def _nodes_by_line(text: str) -> dict[int, tuple[ast.expr | ast.stmt, ...]]:
+    """Each build asks again, because a body in plain Python first fails in the core."""
     try:
-        tree = ast.parse("".join(linecache.getlines(at.file)))
+        tree = ast.parse(text)
     except SyntaxError:
-        return []
-    nodes = (node for node in ast.walk(tree) if isinstance(node, (ast.expr, ast.stmt)))
-    return [node for node in nodes if node.lineno <= at.line <= (node.end_lineno or node.lineno)]
+        return {}
+    found: dict[int, list[ast.expr | ast.stmt]] = {}
+    for node in ast.walk(tree):
+        if isinstance(node, ast.expr | ast.stmt):
+            for line in range(node.lineno, (node.end_lineno or node.lineno) + 1):
+                found.setdefault(line, []).append(node)
+    return {line: tuple(nodes) for line, nodes in found.items()}
 
 
 def is_diagnostic(at: Location, *others: type[ast.stmt]) -> bool:

@@ -29,9 +29,14 @@ def as_read(function: Any) -> Any:
     """Return what the language must call in place of a user's ``function``, in the body that is being read."""
     if (translator := TRANSLATOR.get()) is not None:
         return translator(function)
-    if (reason := getattr(function, "__gangproof_needs_translation__", None)) is not None:
-        raise SpecError(*reason)
+    if needs_translation(function):
+        raise SpecError(*function.__gangproof_needs_translation__)
     return function
+
+
+def needs_translation(function: object) -> bool:
+    """Return whether the code of ``function`` has shown, without running, that the core cannot read it."""
+    return hasattr(function, "__gangproof_needs_translation__")
 
 
 @contextlib.contextmanager

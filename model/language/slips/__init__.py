@@ -34,6 +34,7 @@ from model.language.python.origins import Site
 from model.language.python.source import remember, source_of
 from model.language.slips import declaring
 from model.language.slips.cells import Cells, has_ended_its_cell
+from model.language.terms.identity import WatchedRuns
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -71,8 +72,7 @@ class Audit:
     errors: dict[str, SpecError] = field(default_factory=dict, kw_only=True)
     """The errors of ``failed``."""
     cells: Cells = field(default_factory=Cells, kw_only=True)
-    may_test_identity: bool = field(default=False, kw_only=True)
-    """Whether a user's body or helper may run an ``is``. Only then are bodies traced, because that is slow."""
+    watched: WatchedRuns = field(default=WatchedRuns(), kw_only=True)
     translated: frozenset[str] = field(default=frozenset(), kw_only=True)
     """The names of the bodies that are read as plain Python."""
     translated_lines: frozenset[Location] = field(default=frozenset(), kw_only=True)

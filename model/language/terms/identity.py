@@ -13,6 +13,7 @@ import itertools
 import linecache
 import operator
 from collections.abc import Callable
+from dataclasses import dataclass
 from types import CodeType, FrameType, FunctionType
 from typing import Any, Final
 
@@ -21,8 +22,9 @@ from model.language.python import bytecode, stack
 from model.language.python.errors import LANGUAGE, Location, SpecError, definition, is_diagnostic, line_of, nodes_at
 from model.language.python.marks import INTENDED
 from model.language.python.origins import ORIGINS
-from model.language.python.redirection import BORROWING, code_of
+from model.language.python.redirection import BORROWING, TRANSLATOR, code_of, needs_translation
 from model.language.python.watching import Watch
+from model.language.terms.environments import Environment
 from model.language.terms.expressions import Expr
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.types import INT, EnumType
@@ -32,6 +34,30 @@ USE_IS_NONE: Final = "'is' compares Python objects, not values of the state; use
 
 _IDENTITY_FUNCTIONS: Final = {"is_": operator.is_, "is_not": operator.is_not}
 _NONE_FUNCTIONS: Final = {"is_none": operator.is_none, "is_not_none": operator.is_not_none}
+
+
+@dataclass(frozen=True)
+class WatchedRuns:
+    """Which runs of a machine's bodies may reach Python's own ``is``. Watching makes a build three times as slow."""
+
+    in_core: bool = False
+    translated: bool = False
+
+    def including(self, function: FunctionType) -> WatchedRuns:
+        """Return the runs to watch once ``function`` is a body of the machine, or replaces a helper."""
+        if self.in_core and self.translated:
+            return self
+        environment = Environment(function)
+        if not environment.may_call_any(is_users_identity_test):
+            return self
+        return WatchedRuns(
+            in_core=self.in_core or not needs_translation(function),
+            translated=self.translated or environment.may_call_implicitly(),
+        )
+
+    def includes_this_run(self) -> bool:
+        """Return whether the body that is about to run must be watched."""
+        return self.in_core if TRANSLATOR.get() is None else self.translated
 
 
 def call_checked[T](body: Callable[[], T]) -> tuple[T, bool]:
