@@ -26,26 +26,30 @@ import itertools
 from collections.abc import Iterable, Iterator
 
 from gangproof.runtime.cells import CellRun, Notebook, current_notebook
+from gangproof.runtime.diagnostic import Diagnostic
+from model.language.codes import MachineCode
 from model.language.machine.edited_files import Scopes, edited_files
 from model.language.machine.edited_values import first_outdated
 from model.language.machine.provenance import Contribution, Provenance, keys_of, names_of
 
 
-class OutOfDate(str):
+class OutOfDate(Diagnostic):
     """A warning that a machine differs from the cells. No verdict on that machine is one on the notebook."""
-
-    advice: str
 
     @classmethod
     def of(cls, cause: str, advice: str) -> OutOfDate:
         """Join two sentences, which are given without their periods."""
-        warning = cls(f"{cause}. {advice[0].upper()}{advice[1:]}.")
-        warning.advice = advice
-        return warning
+        return cls(MachineCode.OUT_OF_DATE, f"{cause}. {advice[0].upper()}{advice[1:]}.", advice=advice)
+
+    @property
+    def advice(self) -> str:
+        """Which cells to run."""
+        return str(self.details["advice"])
 
 
-class Note(str):
-    """A warning that changes no verdict."""
+def Note(text: str) -> Diagnostic:
+    """A warning that changes no verdict, and has no code of its own."""
+    return Diagnostic.note(MachineCode.OTHER, text)
 
 
 def first_out_of_date(warnings: Iterable[str]) -> OutOfDate | None:
@@ -93,7 +97,7 @@ def cause_of_error(provenance: Provenance, name: str | None) -> OutOfDate | None
     return out_of_date(lasting) or next(_earlier_definitions(lasting, notebook, only_edited=False), None)
 
 
-def perhaps_lost_changes(provenance: Provenance) -> Iterator[Note]:
+def perhaps_lost_changes(provenance: Provenance) -> Iterator[Diagnostic]:
     """Describe the missing changes of cells that have always run after the reader, and not since the top cell.
 
     That is how a cell further down looks while all cells run, so it cannot change the verdict. `_lost_changes` has
@@ -104,9 +108,10 @@ def perhaps_lost_changes(provenance: Provenance) -> Iterator[Note]:
         return
     for changer, reader, name in _missing_changes(provenance, notebook):
         if _was_seen(changer, reader) and _seems_further_down(changer, reader, notebook):
-            yield Note(
+            yield Diagnostic.note(
+                MachineCode.MISSING_CHANGE,
                 f"{changer.label} changed an earlier {name}, and has not run since. "
-                f"This result is without that change; if the cell belongs above {reader.label}, run it again."
+                f"This result is without that change; if the cell belongs above {reader.label}, run it again.",
             )
 
 

@@ -26,7 +26,9 @@ from dataclasses import dataclass, field, replace
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING
 
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.owners import owner_of
+from model.language.codes import MachineCode
 from model.language.python.bytecode import is_module_code, line_at
 from model.language.python.errors import Location, SpecError
 from model.language.python.marks import HOW_TO_MARK, INTENDED
@@ -84,8 +86,8 @@ class Audit:
     _notes: dict[str, Notes] = field(default_factory=dict, kw_only=True)
     """By the name of each part that this machine has declared or edited itself, and under "" for all else."""
     _owner: str = field(default="", kw_only=True)
-    _settled: tuple[str, ...] | None = field(default=None, kw_only=True)
-    _found: tuple[str, ...] | None = None
+    _settled: tuple[Diagnostic, ...] | None = field(default=None, kw_only=True)
+    _found: tuple[Diagnostic, ...] | None = None
     _defined: set[FunctionType] = field(default_factory=set)
 
     def copy(self) -> Audit:
@@ -143,7 +145,7 @@ class Audit:
             self.lost = [site for site in self.lost if site not in old.lost]
             self._found = None
 
-    def settled(self, warnings: tuple[str, ...]) -> Audit:
+    def settled(self, warnings: tuple[Diagnostic, ...]) -> Audit:
         """Return an audit of the same code that has these ``warnings``, whatever its machine is."""
         other = self.copy()
         other._settled = warnings
@@ -204,7 +206,7 @@ class Audit:
             if recording.is_translated:
                 self.translated_lines |= lines
 
-    def warnings(self, machine: Machine) -> tuple[str, ...]:
+    def warnings(self, machine: Machine) -> tuple[Diagnostic, ...]:
         """Return one message for each suspicious line that is not marked as intended."""
         if self._settled is not None:
             return self._settled
@@ -215,17 +217,17 @@ class Audit:
             self._found, self._defined = self._warnings(machine), defined
         return self._found
 
-    def _warnings(self, machine: Machine) -> tuple[str, ...]:
+    def _warnings(self, machine: Machine) -> tuple[Diagnostic, ...]:
         codes = [code for code, _ in (*self.scopes.values(), *self.functions.values())]
         if all(owner_of(code).is_shipped for code in codes):
             return ()
         lines = {code.co_filename: remember(code) for code in codes}
-        found: dict[Location, str] = {}
+        found: dict[Location, Diagnostic] = {}
         for at, problem in self._findings(machine):
             text = lines.get(at.file) or linecache.getlines(at.file)  # the file may have only a helper
             is_marked = INTENDED.search("".join(text[at.line - 1 : at.line]))
             if not is_marked and not owner_of(at.file).is_shipped:
-                found.setdefault(at, f"{at}: {problem}. {HOW_TO_MARK}.")
+                found.setdefault(at, Diagnostic(MachineCode.LIKELY_MISTAKE, f"{problem}. {HOW_TO_MARK}.", place=at))
         return tuple(found[at] for at in sorted(found, key=lambda at: (at.file, at.line)))
 
     def _findings(self, machine: Machine) -> Iterator[tuple[Location, str]]:

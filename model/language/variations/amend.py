@@ -23,9 +23,10 @@ from collections.abc import Callable, Collection, Sequence
 from types import FunctionType, MethodType
 from typing import TYPE_CHECKING, Any
 
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.owners import owner_of
+from model.language.codes import MachineCode
 from model.language.machine.machine import Machine
-from model.language.machine.out_of_date import Note
 from model.language.python.errors import SpecError, definition, where
 from model.language.python.redirection import code_of
 from model.language.terms.amendments import Amendments, amending, plain_function
@@ -65,8 +66,8 @@ def replace_helper(machine: Variation, helper: FunctionType | MethodType, name: 
     machine._record(f"the replacement of {name}", f"helper {name}", is_replaceable=True, replaces=stands_alone)
     machine._idle.pop(frozenset(functions), None)
     if not owner_of(where().file).is_shipped and _has_same_parts(machine, parts_before):
-        note = f"{where()}: the replacement of {name} changes no action or property"
-        machine._idle[frozenset(functions)] = Note(note)
+        note = f"the replacement of {name} changes no action or property"
+        machine._idle[frozenset(functions)] = Diagnostic.note(MachineCode.UNUSED_REPLACEMENT, note, place=where())
 
 
 def _has_same_parts(machine: Variation, before: list[Any]) -> bool:
