@@ -140,7 +140,9 @@ def _amount(new: Any, old: Symbol) -> Any:
 
 def _flag(old: Any, new: Any, placeholder: Symbol, scope: Scope) -> tuple[Any, Condition]:
     """Return the value after the loop of a flag that passes only set, or only clear, and where a pass does so."""
-    for target in (True, False) if placeholder.type == BOOL else ():
+    if placeholder.type != BOOL:
+        scope.give_up()
+    for target in (True, False):
         if (is_set := _sets(new, placeholder, target=target)) is not None:
             return choice(exists(scope.item.symbols, is_set), target, old), is_set
     return scope.give_up()

@@ -60,7 +60,7 @@ def argument(given: Any) -> Any:
     if call.is_translated:
         is_key = isinstance(getattr(call.function, "__self__", None), Container) and callable(given)
         return translated(given) if is_key and call.function.__name__ == "sort" else given
-    if call.function in (type, hasattr, id) and is_symbolic(given):
+    if any(call.function is inspector for inspector in (type, hasattr, id)) and is_symbolic(given):
         refuse(f"{call.function.__name__}() cannot see a value of the state; use isinstance(), == or m.constant")
     return exported(given, call.copies)
 

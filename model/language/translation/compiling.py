@@ -76,7 +76,9 @@ def _translated_code(code: CodeType) -> CodeType:
 def _definitions(code: CodeType) -> Iterator[Function]:
     """Yield the functions that begin in the first line of ``code``. Several lambdas may."""
     source = source_of(code)
-    for node in source.parents if source else ():
+    if source is None:
+        return
+    for node in source.parents:
         if isinstance(node, ast.Lambda) and node.lineno == code.co_firstlineno:
             yield node
         elif isinstance(node, ast.FunctionDef):

@@ -258,9 +258,10 @@ def _move(recording: Recording, moves: dict[Stage, Stage]) -> None:
     roots = [expr for expr, _ in _roots(recording)]
     sites = (update.origin for update in recording.updates if update.origin is not None)
     roots += [condition for site in sites for condition in site.conditions]
-    for expr in walk(*roots) if roots else ():
-        if expr.stage is not None:
-            expr.stage = moves.get(expr.stage, expr.stage)
+    if roots:
+        for expr in walk(*roots):
+            if expr.stage is not None:
+                expr.stage = moves.get(expr.stage, expr.stage)
     recording.guards = [replace(guard, stage=moved(guard.stage)) for guard in recording.guards]
     recording.updates = [replace(update, stage=moved(update.stage)) for update in recording.updates]
     recording.blocks = [replace(block, stage=moved(block.stage)) for block in recording.blocks]

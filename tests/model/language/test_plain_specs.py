@@ -100,6 +100,11 @@ def test_a_variation_may_be_plain_python():
     assert explore(replaced).coverage.distinct_states == explore(pool(slots=4)).coverage.distinct_states
 
 
+def test_the_replacement_of_a_helper_may_pass_arguments_to_the_old_one():
+    never = Variation(cycle()).replace_helper("fits", lambda old, j, chosen: old(j, chosen) and chosen)
+    assert explore(never).coverage.distinct_states == 1
+
+
 def test_a_write_that_later_statements_read_cannot_be_dropped_alone():
     with pytest.raises(SpecError, match="anew"):
         Variation(pool()).drop_write("take", "held")
