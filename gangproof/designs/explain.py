@@ -12,6 +12,7 @@ from gangproof.designs.json import steps_json
 from gangproof.designs.specs import Spec, check_properties, current_machine, header, takes_parameters
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline
+from gangproof.output.text import counted
 from gangproof.runtime.arguments import bytes_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress, states
@@ -24,7 +25,7 @@ from model.language import Machine
 from model.results.json_types.common import SpecJson
 from model.results.json_types.guards import EnablingJson
 from model.results.json_types.traces import StepJson
-from model.results.trace import Trace
+from model.results.trace import Trace, in_steps
 from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics, State
@@ -116,8 +117,9 @@ class Explained(Answer):
 def _headline(condition: str, reached: Reached) -> str:
     if reached.outcome is Outcome.UNKNOWN:
         return f"UNKNOWN: {condition}: {reached.how}."
-    answer, rest = reached.how.split(maxsplit=1)
-    return f"{answer.upper()} {rest}: {condition}"
+    if reached.trace is not None:
+        return f"REACHED after {in_steps(len(reached.trace))}: {condition}"
+    return f"UNREACHABLE in all {counted(reached.states, 'state')}: {condition}"
 
 
 @takes_parameters

@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator, Sequence
 
 from gangproof.designs.spec_functions import base_of
 from gangproof.designs.specs import Instance, Spec, instance_for
 from gangproof.runtime.arguments import value_text
+from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.signatures import signature_of
-from model.explore import INTERRUPTED
-from model.explore.search.limits import FIRST_VIOLATION, out_of_time
+from model.explore.search.limits import FIRST_VIOLATION
 from model.language import SpecError
-from model.language.machine.out_of_date import Note
 from model.language.terms.components import DEFAULT_SCOPE, Scope
 from model.parameters.building import Failure
+from model.results.doubts import ResultCode
 from model.results.verdict import Outcome, ScopeVerdict, Verdict
 from specs._support.loading import SpecLoadError
 from specs._support.parameters import parameters_of
@@ -75,13 +75,13 @@ def assignments_in(scope: Scope, given: Sequence[str]) -> tuple[str, ...]:
     return (*given, *own)
 
 
-def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]], *, are_required: bool) -> tuple[str, ...]:
+def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]], *, are_required: bool) -> tuple[Diagnostic, ...]:
     """Return a warning for each declared scope that `in_scopes` has left out.
 
     If the scopes ``are_required``, one that the spec does not reject leaves the answer in doubt.
     """
     built = {scope.name for scope, _ in by_scope}
-    warnings: list[str] = []
+    warnings = []
     for _, instance in by_scope[:1]:
         known = signature_of(instance.function).parameters
         for scope in instance.machine.scopes:
@@ -95,8 +95,10 @@ def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]], *, are_requi
             else:
                 why = f"it does not fit {' '.join(instance.assignments) or 'the defaults of the variation'}"
                 is_rejected = True
-            warning = f"the scope {scope.name} was not checked; {why}"
-            warnings.append(warning if are_required and not is_rejected else Note(warning))
+            message = f"the scope {scope.name} was not checked; {why}"
+            warnings.append(
+                Diagnostic(ResultCode.SCOPE_NOT_CHECKED, message, is_doubt=are_required and not is_rejected)
+            )
     return tuple(warnings)
 
 
@@ -112,15 +114,11 @@ def explore_scopes(
 
     After a stop, ``explore`` gets its reason as ``ended_by``. It must then answer UNKNOWN without compiling the scope.
     """
-    started = time.monotonic()
+    deadline = Deadline(time_limit, stop)
     ended_by = None
     for scope, instance in by_scope:
-        spent = time.monotonic() - started
-        if stop is not None and stop():
-            ended_by = ended_by or INTERRUPTED
-        if time_limit is not None and spent >= time_limit:
-            ended_by = ended_by or out_of_time(time_limit)
-        verdict = explore(instance.machine, time_limit=time_limit, time_spent=spent, ended_by=ended_by)
+        ended_by = ended_by or deadline.reason_to_stop()
+        verdict = explore(instance.machine, time_limit=time_limit, time_spent=deadline.spent, ended_by=ended_by)
         if stop_at_first and verdict.outcome is Outcome.VIOLATED:
             ended_by = FIRST_VIOLATION
         yield ScopeVerdict(scope, verdict, instance.machine)

@@ -6,9 +6,10 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from gangproof.runtime.diagnostic import Diagnostic
 from model.language import Machine
-from model.language.machine.out_of_date import Note
 from model.language.variations.inheritance import Inheritance, unchanged
+from model.results.doubts import ResultCode
 from model.results.main_properties import main_properties, provable
 from model.results.verdict import Outcome, Selection, Verdict
 from model.results.wording import assignment
@@ -63,9 +64,8 @@ def with_warning_of_faults[P: Proof](proof: P, machine: Machine) -> P:
         advice = "`check` shows the run"
         if name in provable(machine.with_auxiliary()):
             advice = "To include it, name it with --only"
-        notes.append(
-            Note(f"{name} is not part of this proof, and is violated with {sizes or 'these parameters'}. {advice}")
-        )
+        message = f"{name} is not part of this proof, and is violated with {sizes or 'these parameters'}. {advice}"
+        notes.append(Diagnostic.note(ResultCode.UNSELECTED_VIOLATION, message))
     return replace(proof, warnings=(*proof.warnings, *notes))
 
 

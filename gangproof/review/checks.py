@@ -10,6 +10,7 @@ from typing import Final
 
 from gangproof.analysis.verification import Event, Result, Violation
 from gangproof.analysis.verification import Verdict as ClusterVerdict
+from gangproof.runtime.deadline import as_stop
 from model.results.trace import Step, Trace, Value
 from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from reference.cluster import Cluster
@@ -83,7 +84,7 @@ class Check:
         result, is_decided = self.result, self.outcome is not Outcome.UNKNOWN
         trace = trace_of(self.cluster, result.violations[0]) if result.violations else None
         only = PropertyVerdict(result.question.value, "always", self.outcome, self.summary, trace)
-        coverage = Coverage(0, 0, 0, {}, is_decided, None if is_decided else result.summary)
+        coverage = Coverage(0, 0, 0, {}, is_decided, None if is_decided else as_stop(result.summary))
         return Verdict(self.system, {}, (only,), coverage)
 
     @property

@@ -8,8 +8,9 @@ can be reworded without changing an answer. Each engine has its own enum of code
 
 import enum
 from collections.abc import Iterable, Mapping
-from functools import partial
 from typing import Any, Protocol, Self, TypedDict
+
+from gangproof.runtime.cells import shown_file
 
 
 class Place(Protocol):
@@ -75,15 +76,18 @@ class Diagnostic(str):
         return {
             "code": self.code.value,
             "message": self.message,
-            "file": None if self.place is None else self.place.file,
+            "file": None if self.place is None else shown_file(self.place.file),
             "line": None if self.place is None else self.place.line,
             "is_doubt": self.is_doubt,
         }
 
     def __reduce__(self) -> tuple[Any, ...]:
-        # Results cross between processes. By default, pickle would pass only the text to `__new__`.
-        create = partial(type(self), place=self.place, is_doubt=self.is_doubt, **self.details)
-        return create, (self.code, self.message)
+        # Results cross between processes, and another process may not know what a notebook's cell is called.
+        return _with_text, (type(self), str(self)), vars(self)
+
+
+def _with_text(cls: type[Diagnostic], text: str) -> Diagnostic:
+    return str.__new__(cls, text)
 
 
 def first_doubt(diagnostics: Iterable[Diagnostic]) -> Diagnostic | None:

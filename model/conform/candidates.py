@@ -13,6 +13,7 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.deadline import OutOfBudget
 from model.explore.layout import Layout
 from model.explore.walks.stepper import Packed, Stepper
 from model.results.trace import Trace, named_state
@@ -21,8 +22,8 @@ from model.semantics import Semantics
 NO_STEP: Final = -1
 
 
-class BudgetSpent(Exception):
-    """A budget of the check ran out; the message says which."""
+class BudgetSpent(OutOfBudget):
+    """The time or the candidate states of a check of conformance ran out."""
 
 
 @dataclass(frozen=True, slots=True)

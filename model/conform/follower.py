@@ -10,6 +10,7 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.deadline import out_of_time
 from model.conform.avoiding import Avoiding
 from model.conform.candidates import NO_STEP, BudgetSpent, Builder, History, Layer, Steps, both, expand, rows_of
 from model.conform.diverging import Place
@@ -74,7 +75,7 @@ class Follower:
 
     def _check_time(self) -> None:
         if self.deadline is not None and time.perf_counter() > self.deadline:
-            raise BudgetSpent(f"time limit of {self._work.limits.seconds:g} s ran out")
+            raise BudgetSpent(out_of_time(self._work.limits.seconds or 0))
 
     # -- layers
 

@@ -6,7 +6,6 @@ machine. If the trace names no actions, any action between two states is accepte
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -52,15 +51,16 @@ def _replay_actions(machine: Machine, whole: Mapping[str, Any]) -> Replayed:
     except ValueError as error:
         raise FileError(str(error)) from None
     _check_cells(machine, trace.initial)
-    problem = Semantics(machine).replay(trace)
-    if problem is None:
+    mismatch = Semantics(machine).first_mismatch(trace)
+    if mismatch is None:
         return Replayed(len(trace), trace)
-    found = re.match(r"step (\d+):", problem)
-    if found is None:
-        initial = "first state" in problem
-        return Replayed(len(trace), None if initial else trace, problem, 0 if initial else len(trace))
-    step = int(found[1])
-    return Replayed(len(trace), Trace(trace.initial, trace.steps[: step - 1]), problem, step)
+    if mismatch.is_of_loop:
+        valid = trace
+    elif mismatch.step == 0:
+        valid = None
+    else:
+        valid = Trace(trace.initial, trace.steps[: mismatch.step - 1])
+    return Replayed(len(trace), valid, str(mismatch), mismatch.step)
 
 
 def _check_cells(machine: Machine, state: NamedState) -> None:

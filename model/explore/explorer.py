@@ -26,6 +26,8 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.deadline import OutOfBudget, as_stop
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.codegen.native import Native
 from model.explore.coverage.audit import audited
 from model.explore.coverage.endless import able_to_end, must_reach_its_end
@@ -36,7 +38,7 @@ from model.explore.judging import Judge
 from model.explore.liveness.liveness import Liveness
 from model.explore.packing import PackedProgram, pack
 from model.explore.possible import able_to_reach
-from model.explore.search.budget import Budget, OutOfBudget
+from model.explore.search.budget import Budget
 from model.explore.search.checkpoint.matching import machine_to_resume
 from model.explore.search.checkpoint.reading import read
 from model.explore.search.limits import Limits, Progress, workers
@@ -46,11 +48,11 @@ from model.explore.search.spill import Spill
 from model.explore.traces.recover import Recovery
 from model.explore.traces.simplest import MAX_STATES
 from model.language import Machine
-from model.language.machine.out_of_date import Note
 from model.lowering.lower import BUILT_IN_EVENTS, Event, Program, lower
 from model.results.audit import Audit
 from model.results.background import Background
 from model.results.coverage import Unseen
+from model.results.doubts import ResultCode
 from model.results.property_verdict import doubted
 from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 
@@ -108,7 +110,9 @@ def unexplored(machine: Machine, why: str) -> Verdict:
         spec=machine.name,
         parameters=dict(machine.parameters),
         properties=tuple(PropertyVerdict(name, kind, Outcome.UNKNOWN, how) for name, kind in kinds.items()),
-        coverage=Coverage(distinct_states=0, transitions=0, depth=0, actions=never_fired, complete=False, budget=why),
+        coverage=Coverage(
+            distinct_states=0, transitions=0, depth=0, actions=never_fired, complete=False, budget=as_stop(why)
+        ),
         warnings=machine.warnings,
         audit=Audit(need_not_fire=tuple(action.name for action in machine.actions if not action.must_fire)),
         background=Background(defaults=machine.defaults),
@@ -167,7 +171,7 @@ class Exploration:
                 raise ValueError(f"{name} must not be negative, got {value}")
         thread_count = workers(threads)
         started = time.perf_counter()
-        notes: tuple[str, ...] = ()
+        notes: tuple[Diagnostic, ...] = ()
         if resume is not None:  # a checkpoint of an earlier release needs the machine of that release
             machine, notes = machine_to_resume(resume, machine)
         self.program: PackedProgram = pack(machine, symmetry=symmetry, lowering=lowering)
@@ -214,8 +218,10 @@ class Exploration:
             saving.at_end(self.search, interrupted=True)
         about_the_spec = (*machine.warnings, *machine.notes)
         properties = tuple(doubted(verdict, about_the_spec) for verdict in verdicts)
-        about_the_run = (*native.problems, *(saving.warnings if saving is not None else ()))
-        warnings = (*notes, *about_the_spec, *map(Note, about_the_run))
+        about_the_run = [Diagnostic.note(ResultCode.NATIVE_CODE, problem) for problem in native.problems]
+        if saving is not None:
+            about_the_run += [Diagnostic.note(ResultCode.CHECKPOINT_NOT_WRITTEN, why) for why in saving.warnings]
+        warnings = (*notes, *about_the_spec, *about_the_run)
         self.verdict = self._verdict(properties, compiled - started, time.perf_counter() - compiled, warnings)
 
     # ---- the states, for tests and analyses
@@ -309,14 +315,17 @@ class Exploration:
             return verdict
         machine = self.program.machine
         notes = [
-            Note(f"{cost.name} is not counted, because {action} was declared anew and no longer adds to it, not even 0")
+            Diagnostic.note(
+                ResultCode.COST_NOT_COUNTED,
+                f"{cost.name} is not counted, because {action} was declared anew and no longer adds to it, not even 0",
+            )
             for cost in machine.costs
             if (action := forgetful_action(machine, cost))
         ]
         try:
             totals = totals_of(self.search, self.liveness.graphs.whole, self._recovery, self.budget.part())
         except OutOfBudget as out:
-            totals, notes = {}, [Note(f"{out} before the costs were counted")]
+            totals, notes = {}, [Diagnostic.note(ResultCode.UNFINISHED, f"{out} before the costs were counted")]
         return replace(verdict, costs=totals, warnings=(*verdict.warnings, *notes))
 
     def _verdict(
@@ -324,7 +333,7 @@ class Exploration:
         properties: tuple[PropertyVerdict, ...],
         compile_seconds: float,
         seconds: float,
-        warnings: tuple[str, ...],
+        warnings: tuple[Diagnostic, ...],
     ) -> Verdict:
         search = self.search
         machine = self.program.machine

@@ -8,15 +8,12 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.deadline import OutOfRoom as OutOfRoom
 from model.explore.search.memory import default_budget
 
 
 class OutOfWork(BaseException):
     """A search has used the work that it was allowed. Hypothesis would take an ordinary exception for a failure."""
-
-
-class OutOfRoom(Exception):
-    """A search has reached the limit on memory or on states, which the message names."""
 
 
 @dataclass

@@ -20,6 +20,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore import Exploration
 from model.explore.coverage.endless import lost_end_warning, must_reach_its_end, unseen_end_warning
 from model.explore.coverage.idle import IdleConditions
@@ -31,7 +32,7 @@ from model.language.terms.walking import walk
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
 from model.prove.claims import Claim
-from model.results.doubts import HiddenDeadlock, hidden_deadlocks
+from model.results.doubts import hidden_deadlocks
 from model.results.proof import Proof
 from model.results.verdict import Outcome
 
@@ -90,7 +91,7 @@ def idle_claims(program: Program, grounder: Grounder) -> IdleClaims:
 
 
 def unless_endless(
-    proof: Proof, machine: Machine, deadline: Deadline, at_other_sizes: Callable[[], Iterable[str]] | None = None
+    proof: Proof, machine: Machine, deadline: Deadline, at_other_sizes: Callable[[], Iterable[Diagnostic]] | None = None
 ) -> Proof:
     """Withdraw the proof of deadlock freedom if no run of ``machine`` is seen to end, or one is seen that cannot.
 
@@ -111,7 +112,7 @@ def unless_endless(
     return replace(proof, claimed=tuple(rows))
 
 
-def _at_given_sizes(machine: Machine, deadline: Deadline) -> list[HiddenDeadlock]:
+def _at_given_sizes(machine: Machine, deadline: Deadline) -> list[Diagnostic]:
     """Return the warnings of `check` if the machine is small, and otherwise those that random walks give."""
     machine = machine.without_slips()
     machine.properties = []  # whatever they say, the question is only whether each state can end

@@ -33,7 +33,7 @@ class Limits:
         else:
             return claimed
         how = f"{verdict.how}, which exceeds {exceeded}"
-        return replace(claimed, verdict=replace(verdict, outcome=Outcome.UNKNOWN, how=how))
+        return replace(claimed, verdict=verdict.revised(Outcome.UNKNOWN, how))
 
 
 USUAL: Final = Limits()

@@ -11,6 +11,8 @@ from typing import Final
 
 import z3
 
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.diagnostic import Diagnostic
 from model.lowering.lower import Program
 from model.parameters.smt.arithmetic import LOGIC, Formula
 from model.parameters.smt.solving import Deadline, OutOfTime, ask_also, limited_work, work_done
@@ -82,6 +84,6 @@ class _ValueSets:
     def _ask(self, *formulas: Formula) -> z3.ModelRef | None:
         left = _WORK - work_done(self._solver)
         if left <= 0:
-            raise OutOfTime("the work ran out")
+            raise OutOfTime(Diagnostic(StopReason.WORK_LIMIT, "the work ran out"))
         with limited_work(self._solver.ctx, left):
             return ask_also(self._solver, self._encoding.words.every(formulas), self._deadline)[0]

@@ -16,9 +16,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
+    from gangproof.runtime.diagnostic import Diagnostic
     from model.language import Location
     from model.results.coverage import Unseen
-    from model.results.doubts import HiddenDeadlock
     from model.results.vacuity import Vacuity
 
 
@@ -32,7 +32,7 @@ class Audit:
     """The lines of such ``when`` blocks. None if time ran out before they were known."""
     unseen: Unseen | None = None
     """The report on unused values, blocked actions and steps that change nothing, if it was asked for."""
-    lost_end: HiddenDeadlock | None = None
+    lost_end: Diagnostic | None = None
     """The warning that some state cannot reach the end. It is held back here while a violation shows such a run."""
     strict: bool = False
     vacuity: Vacuity | None = None

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Mapping
-from dataclasses import KW_ONLY, dataclass, field, replace
+from dataclasses import KW_ONLY, dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from model.results.json_types.proofs import (
@@ -180,7 +180,7 @@ class Claimed:
 
     def withdrawn(self, why: str) -> Claimed:
         """UNKNOWN in place of this result, without its proof."""
-        return Claimed(replace(self.verdict, outcome=Outcome.UNKNOWN, how=why), seconds=self.seconds)
+        return Claimed(self.verdict.revised(Outcome.UNKNOWN, why), seconds=self.seconds)
 
     def to_json(self) -> ClaimJson:
         """As JSON."""
@@ -190,6 +190,7 @@ class Claimed:
             "kind": verdict.kind,
             "verdict": verdict.outcome.value,
             "how": verdict.how,
+            "basis": verdict.basis.value,
             "method": None if self.method is None else self.method.value,
             "k": self.k,
             "lemmas": [lemma.text for lemma in self.lemmas],

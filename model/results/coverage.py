@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from model.language.machine.out_of_date import Note
+from gangproof.runtime.diagnostic import Diagnostic
+from model.results.doubts import ResultCode
 from model.results.json_types.coverage import BlockedJson, CoverageJson, ValuesJson
 from model.results.trace import Trace
 
@@ -96,11 +97,13 @@ class Unseen:
     unfinished: str | None = None
 
     @property
-    def warnings(self) -> tuple[str, ...]:
+    def warnings(self) -> tuple[Diagnostic, ...]:
         """The findings that are probably mistakes in the spec. The verdict has its own warning about ``stuck``."""
-        found: list[str] = [Note(idle.text) for idle in self.idle]
+        found = [Diagnostic.note(ResultCode.IDLE_ACTION, idle.text) for idle in self.idle]
         if self.unfinished is not None:
-            found.append(Note(f"{self.unfinished} before the coverage report was complete"))
+            found.append(
+                Diagnostic.note(ResultCode.UNFINISHED, f"{self.unfinished} before the coverage report was complete")
+            )
         return tuple(found)
 
     @property

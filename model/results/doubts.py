@@ -1,7 +1,7 @@
-"""Decides what a warning does to a green answer about a spec.
+"""The codes of the warnings of a result, and what a warning does to a green answer about a spec.
 
 CI reads only the exit status, so a warning beside HOLDS is lost. There is one rule: **a warning makes a green answer
-UNKNOWN, unless it is a `Note`.** Whoever makes a `Note` must be able to say why it cannot make the answer wrong:
+UNKNOWN, unless it is a note.** Whoever calls `Diagnostic.note` must be able to say why it cannot make the answer wrong:
 
 - It is about the run, and not about the spec: "no checkpoint in run.checkpoint: No space left on device".
 - It is about something that the answer does not claim: a violation with ``quota=0``, beside "for all values from 1".
@@ -10,34 +10,66 @@ UNKNOWN, unless it is a `Note`.** Whoever makes a `Note` must be able to say why
 The outcome of each result ends with `earned`. Commands, sweeps, assertions and CI reports take it from there.
 """
 
-from __future__ import annotations
-
+import enum
 from collections.abc import Iterable, Mapping
 
-from model.language.machine.out_of_date import Note
+from gangproof.runtime.diagnostic import Diagnostic, with_code
+from gangproof.runtime.diagnostic import first_doubt as first_doubt
 from model.results.outcome import Outcome
 from model.results.wording import format_values
 
 
-class HiddenDeadlock(str):
-    """The warning that steps which go on for ever may hide a deadlock. It is about one set of parameter values."""
+class ResultCode(enum.StrEnum):
+    """What a search or a proof has noticed. The values appear in the JSON, so they never change.
 
-    def at(self, values: Mapping[str, object]) -> HiddenDeadlock:
-        """Return the same warning for an answer about several sets, naming the ``values`` of its own."""
-        return HiddenDeadlock(f"with {format_values(values)}, {self}") if values else self
+    The warnings about the spec's own Python have a `MachineCode`.
+    """
+
+    # About the spec:
+    HIDDEN_DEADLOCK = enum.auto()
+    """Steps that go on for ever may hide a deadlock."""
+    BLOCK_NEVER_ENTERED = enum.auto()
+    IDLE_ACTION = enum.auto()
+    """Some steps of an action change nothing."""
+    COST_NOT_COUNTED = enum.auto()
+    SPEC_FAILS = enum.auto()
+    """The spec's function raises an unintended error at some parameters."""
+    UNSELECTED_VIOLATION = enum.auto()
+    """A property is violated that the user has not asked about."""
+
+    # About what was covered:
+    SCOPE_NOT_CHECKED = enum.auto()
+    UNFINISHED = enum.auto()
+    """A limit has ended an analysis that follows the search."""
+    NOT_REPRODUCED = enum.auto()
+    """The draws have found a fault that a plain check does not show."""
+    NO_EFFECT = enum.auto()
+    """The change that `diff` compares has no effect at these sizes."""
+    OTHER_PARAMETERS = enum.auto()
+    """Two things that are compared have different parameters."""
+
+    # About the run:
+    EARLIER_RELEASE = enum.auto()
+    """A stored file belongs to the spec of an earlier release."""
+    CHECKPOINT_NOT_WRITTEN = enum.auto()
+    NATIVE_CODE = enum.auto()
+    """The compiled code of the search, or its cache, has a problem that only costs time."""
+    PARTIAL_CERTIFICATE = enum.auto()
+    """The certificate covers less than the proof."""
 
 
-def hidden_deadlocks(warnings: Iterable[str]) -> list[HiddenDeadlock]:
+def hidden_deadlocks(warnings: Iterable[Diagnostic]) -> list[Diagnostic]:
     """Return those of the ``warnings`` that are about a hidden deadlock."""
-    return [warning for warning in warnings if isinstance(warning, HiddenDeadlock)]
+    return with_code(warnings, ResultCode.HIDDEN_DEADLOCK)
 
 
-def first_doubt(warnings: Iterable[str]) -> str | None:
-    """Return the first warning that could make a green answer wrong."""
-    doubts = (warning for warning in warnings if getattr(warning, "is_doubt", not isinstance(warning, Note)))
-    return next(doubts, None)
+def at_values(warning: Diagnostic, values: Mapping[str, object]) -> Diagnostic:
+    """Return a warning about one set of parameter ``values``, for an answer about several sets."""
+    if not values:
+        return warning
+    return Diagnostic(warning.code, f"with {format_values(values)}, {warning}", is_doubt=warning.is_doubt)
 
 
-def earned(outcome: Outcome, warnings: Iterable[str]) -> Outcome:
+def earned(outcome: Outcome, warnings: Iterable[Diagnostic]) -> Outcome:
     """Return ``outcome``, or UNKNOWN if it is green and one of the ``warnings`` puts it in doubt."""
     return Outcome.UNKNOWN if outcome and first_doubt(warnings) is not None else outcome

@@ -19,6 +19,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
 
+from gangproof.runtime.diagnostic import Diagnostic, diagnostics_json
 from model.language.terms.properties import NO_FAULT
 from model.results.claimed import Claimed, Search
 from model.results.doubts import earned
@@ -133,7 +134,7 @@ class Proof:
     seconds: float
     main: tuple[MainProperty, ...] = field(default=(), repr=False, compare=False)
     """The properties that the spec marks as its point."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     searched: Searched = field(default=Searched(), repr=False)
     faulty_steps: FaultySteps = field(default_factory=FaultySteps)
     unreached: Unreached = field(default=Unreached(), repr=False)
@@ -246,7 +247,8 @@ class Proof:
             "seconds": round(self.seconds, 3),
             "any_size": None if self.any_size is None else self.any_size.to_json(),
             "searches": [search.to_json() for search in self.searched.elsewhere],
-            "warnings": list(self.warnings),
+            "warnings": list(map(str, self.warnings)),
+            "diagnostics": diagnostics_json(self.warnings),
             "certificate": None if self.certificate is None else self.certificate.to_json(),
             **trace_json(self.first_violation),
         }

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from gangproof.runtime.diagnostic import Diagnostic
 from model.results.coverage import Taken, values_json
 from model.results.finding import as_finding
 from model.results.json_types.checks import WalksJson
@@ -52,7 +53,7 @@ class Simulation:
     """The default of each of ``parameters``."""
     about: str = field(default="", kw_only=True, repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
-    warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    warnings: tuple[Diagnostic, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     """Those of the spec."""
 
     @property

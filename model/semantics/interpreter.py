@@ -71,6 +71,22 @@ class Fault:
     at: Location
 
 
+_REPEAT_THE_STATE = "a faulty step has no state after it, the trace must repeat the one before"
+
+
+@dataclass(frozen=True, slots=True)
+class Mismatch:
+    """Why a trace is not a run. ``step`` is the first wrong step, and 0 is the initial state."""
+
+    step: int
+    cause: str
+    is_of_loop: bool = False
+    """Whether all steps are right, and only the loop is wrong. ``step`` is then the last one."""
+
+    def __str__(self) -> str:
+        return self.cause if self.step == 0 or self.is_of_loop else f"step {self.step}: {self.cause}"
+
+
 class Semantics:
     """The interpreter for one machine."""
 
@@ -229,33 +245,40 @@ class Semantics:
 
     def replay(self, trace: Trace) -> str | None:
         """None if ``trace`` is a run of this machine; else what differs, in one line."""
+        mismatch = self.first_mismatch(trace)
+        return None if mismatch is None else str(mismatch)
+
+    def first_mismatch(self, trace: Trace) -> Mismatch | None:
+        """Return where ``trace`` first differs from every run of this machine, or None if it is a run."""
         starts = [start for start in self.initial_states() if named_state(self.machine, start) == trace.initial]
         if not starts:
-            return "the trace's first state is not an initial state"
+            return Mismatch(0, "the trace's first state is not an initial state")
         state = starts[0]
         for number, step in enumerate(trace.steps, 1):
             instance = self._instance_of(step)
             if instance is None or not self.is_enabled(instance, state):
-                return f"step {number}: {step.call} is not enabled"
+                return Mismatch(number, f"{step.call} is not enabled")
             result = self.fire(instance, state)
             if isinstance(result, Fault):
                 if number < len(trace.steps) or step.fault is None:
-                    return f"step {number}: {result.message}"
+                    return Mismatch(number, result.message)
                 if step.fault != result.message:
-                    return f"step {number}: the trace has another fault: {step.fault}"
+                    return Mismatch(number, f"the trace has another fault: {step.fault}")
                 if named_state(self.machine, state) != step.state:
-                    return f"step {number}: a faulty step has no state after it, the trace must repeat the one before"
+                    return Mismatch(number, _REPEAT_THE_STATE)
                 return None
             if step.fault is not None:
-                return f"step {number}: the trace has a fault, but the step has none: {step.fault}"
+                return Mismatch(number, f"the trace has a fault, but the step has none: {step.fault}")
             if named_state(self.machine, result) != step.state:
-                return f"step {number}: {step.call} leads to another state"
+                return Mismatch(number, f"{step.call} leads to another state")
             state = result
         if trace.loop_start is not None and not 0 <= trace.loop_start <= len(trace):
-            return f"the loop starts after step {trace.loop_start}, and the trace has {len(trace)} steps"
+            cause = f"the loop starts after step {trace.loop_start}, and the trace has {len(trace)} steps"
+            return Mismatch(len(trace), cause, is_of_loop=True)
         states = [trace.initial, *(step.state for step in trace.steps)]
         if trace.loop_start is not None and states[trace.loop_start] != states[-1]:
-            return f"the loop does not close: the last state is not the one after step {trace.loop_start}"
+            cause = f"the loop does not close: the last state is not the one after step {trace.loop_start}"
+            return Mismatch(len(trace), cause, is_of_loop=True)
         return None
 
     def _instance_of(self, step: Step) -> Instance | None:

@@ -9,6 +9,7 @@ from typing import Any
 
 import model.explore
 from gangproof.designs.selection import restricted
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore import Progress
 from model.explore.explorer import unexplored
 from model.language import Machine
@@ -35,7 +36,7 @@ class Exploration:
     """Receives the progress of a search over many sets."""
     stop: Callable[[], bool] | None = None
 
-    def explore(self, built: Machine, ended_by: str | None = None, **changed: Any) -> Verdict:
+    def explore(self, built: Machine, ended_by: Diagnostic | None = None, **changed: Any) -> Verdict:
         """Return the verdict of one machine, or UNKNOWN for the reason ``ended_by``. ``changed`` overrides options."""
         options: dict[str, Any] = {
             "max_states": self.max_states,

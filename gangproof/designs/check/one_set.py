@@ -17,6 +17,7 @@ from gangproof.designs.check.describing import described
 from gangproof.designs.check.exploring import Exploration
 from gangproof.designs.check.parameter_search import ParameterSearch
 from gangproof.designs.specs import Instance, Spec, command_words, machine
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from model.explore import Saving
 from model.explore.search.checkpoint.matching import machine_to_resume
@@ -48,7 +49,7 @@ class OneSet(ParameterSearch):
         self._assumption = spec.assumption if isinstance(spec, Instance) else ""
         self._options = options
         self.machine = built
-        self._notes: tuple[str, ...] = ()
+        self._notes: tuple[Diagnostic, ...] = ()
         if options.resume:  # a checkpoint of an earlier release needs the machine of that release
             self.machine, self._notes = machine_to_resume(options.resume, built, command_words(spec))
 

@@ -18,6 +18,7 @@ from gangproof.designs.scopes import in_scopes
 from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from model.language import Machine
 from model.mutants.judging import Jury
@@ -39,7 +40,7 @@ class MutationReport(Answer):
     mutants: tuple[JudgedMutant, ...]
     failing: tuple[str, ...]
     """The properties that are violated or vacuous even without a mutation. They catch nothing."""
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     seconds: float
     scopes: tuple[str, ...] = ()
     """With the option ``scopes``, their names."""

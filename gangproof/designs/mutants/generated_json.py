@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, NotRequired, TypedDict
 
 from gangproof.designs.json import steps_json
+from gangproof.runtime.diagnostic import DiagnosticJson, diagnostics_json
 from model.mutants.result import JudgedMutant, MutantFate, MutationKind
 from model.results.json_types.traces import StepJson
 
@@ -46,6 +47,7 @@ class GeneratedMutantsAnswer(TypedDict):
     generated: list[GeneratedMutantJson]
     failing: list[str]
     warnings: list[str]
+    diagnostics: list[DiagnosticJson]
     seconds: float
     scopes: NotRequired[list[str]]
     caught_nothing: NotRequired[list[str]]
@@ -64,7 +66,8 @@ def generated_mutants_answer(report: MutationReport) -> GeneratedMutantsAnswer:
         "untested_guards": [_mutant(guard) for guard in report.untested_guards],
         "generated": [_mutant(mutant) for mutant in report.mutants],
         "failing": list(report.failing),
-        "warnings": list(report.warnings),
+        "warnings": list(map(str, report.warnings)),
+        "diagnostics": diagnostics_json(report.warnings),
         "seconds": round(report.seconds, 3),
         "scopes": list(report.scopes),
         "caught_nothing": list(report.caught_nothing),

@@ -22,6 +22,7 @@ from gangproof.designs.selection import with_selection, with_warning_of_faults
 from gangproof.designs.specs import Instance, check_properties
 from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from model.language import Machine
 from model.language.terms.properties import DEADLOCK_FREE
@@ -112,7 +113,7 @@ def _at_any_size(request: Request, names: Sequence[str]) -> Proved:
         fixed_sizes = proof.any_size.fixed_sizes if proof.any_size else {}
         proof = replace(proof, why_fixed={**fixed_sizes, **family.why_fixed})
 
-    def at_other_sizes() -> Sequence[str]:
+    def at_other_sizes() -> Sequence[Diagnostic]:
         from gangproof.designs.prove.cycles import warnings_at_other_sizes
 
         return warnings_at_other_sizes(family, deadline=request.deadline, tell=request.tell)

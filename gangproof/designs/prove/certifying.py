@@ -7,10 +7,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from gangproof.designs.prove.result import Proved
-from model.language.machine.out_of_date import Note
+from gangproof.runtime.diagnostic import Diagnostic
 from model.prove.certificate.contents import NotCertified, Refuted, Written
 from model.prove.certificate.making import store
 from model.results.claimed import Claimed
+from model.results.doubts import ResultCode
 from model.results.proof import CertificateStatus, FaultySteps
 from model.results.verdict import Outcome
 
@@ -42,7 +43,10 @@ def with_certificate(proof: Proved, path: Path, make: Callable[[], Written]) -> 
         )
     claims = tuple(verdict.name for verdict in proof.properties if verdict.name in written.claims)
     if written.covers_only is not None:
-        note = Note(f"cvc5 did not confirm all sizes in time, so {path} has the proof {written.covers_only}")
+        note = Diagnostic.note(
+            ResultCode.PARTIAL_CERTIFICATE,
+            f"cvc5 did not confirm all sizes in time, so {path} has the proof {written.covers_only}",
+        )
         proof = replace(proof, warnings=(*proof.warnings, note))
     return replace(proof, certificate=CertificateStatus(path, claims), certified=len(claims))
 

@@ -18,6 +18,7 @@ from gangproof.designs.repeating import command_for_draws, command_for_ranges
 from gangproof.designs.specs import Instance
 from gangproof.runtime.arguments import value_text
 from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.diagnostic import Diagnostic
 from model.language import Machine
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
 from model.parameters.points import Build
@@ -108,7 +109,9 @@ def search_beyond(
     return replace(proof, seconds=deadline.spent), beyond
 
 
-def warnings_at_other_sizes(family: SpecFamily, *, deadline: Deadline, tell: Callable[[str], None]) -> Sequence[str]:
+def warnings_at_other_sizes(
+    family: SpecFamily, *, deadline: Deadline, tell: Callable[[str], None]
+) -> Sequence[Diagnostic]:
     """Check `deadlock_free` at a few drawn sizes. This is for a spec without a cycle, which gets no other draws."""
     if family.instance is None or deadline.left == 0 or deadline.stop():
         return ()

@@ -21,12 +21,14 @@ from typing import Final
 
 import numpy as np
 
+from gangproof.runtime.deadline import OutOfBudget
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.owners import owner_of
 from model.explore.coverage.idle import IdleConditions
 from model.explore.coverage.sets import sets_reaching, sets_with
 from model.explore.graph import Flags, Graphs
 from model.explore.possible import able_to_reach
-from model.explore.search.budget import Budget, OutOfBudget
+from model.explore.search.budget import Budget
 from model.explore.search.search import Search
 from model.language import Machine, Property, PropertyKind
 from model.language.python.marks import HOW_TO_MARK
@@ -35,7 +37,7 @@ from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
 from model.lowering.trivial import reads_guards
 from model.results.coverage import Stuck
-from model.results.doubts import HiddenDeadlock
+from model.results.doubts import ResultCode
 from model.results.node import Node
 from model.results.trace import Trace, in_steps
 from model.semantics import Semantics
@@ -108,26 +110,29 @@ def is_shipped(machine: Machine) -> bool:
     return all(owner_of(at.file).is_shipped for at in places)
 
 
-def stuck_warning(stuck: Stuck) -> HiddenDeadlock:
+def stuck_warning(stuck: Stuck) -> Diagnostic:
     """Return the warning for states in which every step changes nothing."""
     states = "1 state" if stuck.states == 1 else f"{stuck.states:,} states"
-    return HiddenDeadlock(
+    return Diagnostic(
+        ResultCode.HIDDEN_DEADLOCK,
         f"in {states} every enabled step changes nothing (the nearest after {in_steps(len(stuck.trace))}): "
         "deadlock_free cannot see that nothing happens there; say with require() when an action may fire, and with "
-        "m.terminal where a run may end"
+        "m.terminal where a run may end",
     )
 
 
-def endless_warning(machine: Machine) -> HiddenDeadlock:
+def endless_warning(machine: Machine) -> Diagnostic:
     """Return the warning for a spec in which no run stops, and none reaches an end."""
     end = _expected_ends(machine)[0]
-    return HiddenDeadlock(
-        f"{end.at}: no run reaches the terminal condition {end.name}, so steps that go on for ever may hide a "
-        f"deadlock. To see such a run, state the same condition with @m.possible. {HOW_TO_MARK}"
+    return Diagnostic(
+        ResultCode.HIDDEN_DEADLOCK,
+        f"no run reaches the terminal condition {end.name}, so steps that go on for ever may hide a "
+        f"deadlock. To see such a run, state the same condition with @m.possible. {HOW_TO_MARK}",
+        place=end.at,
     )
 
 
-def lost_end_warning(machine: Machine, run: Trace | None) -> HiddenDeadlock:
+def lost_end_warning(machine: Machine, run: Trace | None) -> Diagnostic:
     """Return the warning for a spec in which some runs reach an end, but none that begins with ``run``, if known."""
     end = _expected_ends(machine)[0]
     if run is None:
@@ -136,18 +141,22 @@ def lost_end_warning(machine: Machine, run: Trace | None) -> HiddenDeadlock:
         when = f"after {in_steps(len(run))}, ending with {run.steps[-1].action}"
     else:
         when = "from one of the initial states"
-    return HiddenDeadlock(
-        f"{end.at}: {when}, no run can reach the terminal condition {end.name}, so steps that go on for ever may hide "
-        f"a deadlock. To see the steps, state the same condition with @m.possible. {HOW_TO_MARK}"
+    return Diagnostic(
+        ResultCode.HIDDEN_DEADLOCK,
+        f"{when}, no run can reach the terminal condition {end.name}, so steps that go on for ever may hide "
+        f"a deadlock. To see the steps, state the same condition with @m.possible. {HOW_TO_MARK}",
+        place=end.at,
     )
 
 
-def unseen_end_warning(machine: Machine) -> HiddenDeadlock:
+def unseen_end_warning(machine: Machine) -> Diagnostic:
     """Return the warning for a spec that is too large to search, and in which no run was found that reaches an end."""
     end = _expected_ends(machine)[0]
-    return HiddenDeadlock(
-        f"{end.at}: no run was found that reaches the terminal condition {end.name}, so steps that go on for ever may "
-        f"hide a deadlock. Run `gangproof check` at smaller sizes. {HOW_TO_MARK}"
+    return Diagnostic(
+        ResultCode.HIDDEN_DEADLOCK,
+        f"no run was found that reaches the terminal condition {end.name}, so steps that go on for ever may "
+        f"hide a deadlock. Run `gangproof check` at smaller sizes. {HOW_TO_MARK}",
+        place=end.at,
     )
 
 

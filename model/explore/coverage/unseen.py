@@ -8,10 +8,11 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.deadline import OutOfTime
 from model.explore.coverage.blocked import Blockers
 from model.explore.coverage.idle import IdleSteps
 from model.explore.coverage.values import Values
-from model.explore.search.budget import Budget, OutOfTime
+from model.explore.search.budget import Budget
 from model.explore.search.search import Search
 from model.lowering.grounding import Grounder
 from model.results.coverage import Blocked, Idle, Stuck, Unseen

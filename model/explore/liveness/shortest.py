@@ -15,9 +15,10 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.deadline import OutOfTime
 from model.explore.liveness.fair import FairParts, edges_of
 from model.explore.liveness.lasso import Edge, Loop, edge_of
-from model.explore.search.budget import Budget, OutOfMemory, OutOfTime
+from model.explore.search.budget import Budget, OutOfMemory
 from model.explore.traces.steps import Numbers
 
 _MAX_PAIRS = 1 << 25

@@ -3,25 +3,18 @@
 from __future__ import annotations
 
 import copy
-import time
 
-from model.explore.search.limits import INTERRUPTED, out_of_time
+from gangproof.runtime.deadline import OUT_OF_MEMORY, Deadline, OutOfRoom
+from gangproof.runtime.deadline import OutOfBudget as OutOfBudget
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.search.search import Search
 
 
-class OutOfBudget(Exception):
-    """A budget ran out. The message names it."""
-
-
-class OutOfMemory(OutOfBudget):
+class OutOfMemory(OutOfRoom):
     """The analysis does not fit in the memory budget."""
 
     def __init__(self) -> None:
-        super().__init__("memory ran out")
-
-
-class OutOfTime(OutOfBudget):
-    """The time limit ran out, or the user interrupted."""
+        super().__init__(OUT_OF_MEMORY)
 
 
 class Budget:
@@ -29,10 +22,8 @@ class Budget:
 
     def __init__(self, search: Search) -> None:
         self._spare = search.growth.limit - search.memory
-        self._search = search
-        limit = search.limits.seconds
-        spent = search.limits.spent + search.clock.seconds
-        self._deadline = None if limit is None else time.perf_counter() + max(0.0, limit - spent)
+        clock, limits = search.clock, search.limits
+        self._deadline = Deadline(limits.seconds, lambda: clock.is_interrupted, spent=limits.spent + clock.seconds)
 
     def part(self) -> Budget:
         """A copy for temporary allocations, which leave this budget unchanged."""
@@ -58,17 +49,10 @@ class Budget:
             raise OutOfMemory
 
     @property
-    def time_out(self) -> str | None:
+    def time_out(self) -> Diagnostic | None:
         """The reason why no time is left, or None."""
-        try:
-            self.check_time()
-        except OutOfTime as out:
-            return str(out)
-        return None
+        return self._deadline.reason_to_stop()
 
     def check_time(self) -> None:
         """Raise OutOfTime if the time limit ran out or the user interrupted."""
-        if self._search.clock.is_interrupted:
-            raise OutOfTime(INTERRUPTED)
-        if self._deadline is not None and time.perf_counter() > self._deadline:
-            raise OutOfTime(out_of_time(self._search.limits.seconds or 0))
+        self._deadline.check()

@@ -6,7 +6,9 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from model.explore.search.limits import INTERRUPTED, Limits, out_of_time
+from gangproof.runtime.deadline import INTERRUPTED, out_of_time
+from gangproof.runtime.diagnostic import Diagnostic
+from model.explore.search.limits import Limits
 
 _PROGRESS_SECONDS = 0.1
 
@@ -38,14 +40,14 @@ class Clock:
         """Whether the caller asks to stop."""
         return self._stop is not None and self._stop()
 
-    def reason_to_stop(self) -> str | None:
+    def reason_to_stop(self) -> Diagnostic | None:
         """Return why the search must end now, or None if it may go on."""
         limit = self._limits.seconds
         if limit is not None and self._limits.spent + self.elapsed > limit:
             return out_of_time(limit)
         return INTERRUPTED if self.is_interrupted else None
 
-    def take_turn_to_report(self) -> bool:
+    def is_report_due(self) -> bool:
         """Return whether a report is due. If so, the wait for the next one begins."""
         now = time.perf_counter()
         if now - self._reported < _PROGRESS_SECONDS:

@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final
 
+from gangproof.runtime.deadline import StopReason, out_of_states
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.codegen.native import Kernels
 from model.explore.kernels import context as c
 from model.explore.search.memory import default_budget
@@ -106,11 +108,11 @@ class Growth:
         return 0 < self._left() < _UNLIMITED and self._left() // len(self._shards) < max(s.most for s in self._shards)
 
     @property
-    def reason_for_dropping(self) -> str:
-        """The message for the budget that caused states to be dropped."""
+    def reason_for_dropping(self) -> Diagnostic:
+        """The limit that has caused states to be dropped."""
         if self._max_states is not None and self._left() == 0:
-            return f"state budget of {self._max_states:,} ran out"
-        return self._final or self._memory_message()
+            return out_of_states(self._max_states)
+        return Diagnostic(StopReason.MEMORY_LIMIT, self._final or self._memory_message())
 
     def _memory_message(self) -> str:
         budget = "memory" if self._memory_limit is None else f"memory budget of {self._memory_limit:,} bytes"

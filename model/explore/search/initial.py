@@ -12,8 +12,11 @@ from model.explore.codegen.native import Native
 from model.explore.packing import PackedProgram
 from model.language import Const, SpecError
 
-NO_INITIAL_STATE = "has no initial state"
 _CHUNK = 1 << 14
+
+
+class NoInitialState(SpecError):
+    """No state satisfies the initial constraints. A search of many sets takes that as a rejection of one."""
 
 
 def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterator[NDArray[np.uint64]]:
@@ -52,4 +55,6 @@ def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterat
     if not found:
         constraints = machine.initial_constraints
         names = ", ".join(c.name for c in constraints)
-        raise SpecError(f"{machine.name} {NO_INITIAL_STATE}: no combination satisfies {names}", constraints[0].at)
+        raise NoInitialState(
+            f"{machine.name} has no initial state: no combination satisfies {names}", constraints[0].at
+        )

@@ -6,10 +6,13 @@ import os
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.runtime.deadline import INTERRUPTED as INTERRUPTED
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.deadline import out_of_time as out_of_time
+from gangproof.runtime.diagnostic import Diagnostic
 from model.lowering.lower import EventKind
 
-FIRST_VIOLATION: Final = "stopped at the first violation"
-INTERRUPTED: Final = "interrupted"
+FIRST_VIOLATION: Final = Diagnostic(StopReason.FOUND, "stopped at the first violation")
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,16 +44,10 @@ class Limits:
     held: int = 0
 
 
-def out_of_time(seconds: float) -> str:
-    """The reason to give when the time limit ends a search."""
-    return f"time limit of {seconds:g} s ran out"
-
-
 def workers(threads: int | None) -> int:
     """The number of threads to use: ``threads``, or one per available processor."""
     if threads is None:
-        # macOS has no affinity.
-        return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+        return os.process_cpu_count() or 1
     if threads < 1:
         raise ValueError(f"threads must be at least 1, got {threads}")
     return threads

@@ -29,6 +29,8 @@ from typing import Final, Protocol
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.codegen.native import Native
 from model.explore.packing import PackedProgram
 from model.explore.search.clock import Clock
@@ -38,7 +40,7 @@ from model.explore.search.expansion import Expander
 from model.explore.search.growth import Growth
 from model.explore.search.initial import initial_batches
 from model.explore.search.levels import Levels
-from model.explore.search.limits import FIRST_VIOLATION, INTERRUPTED, Limits, Progress
+from model.explore.search.limits import FIRST_VIOLATION, Limits, Progress
 from model.explore.search.memory import keep_freed_memory
 from model.explore.search.shard import Block, Shard
 from model.explore.search.spill import Spill
@@ -108,8 +110,8 @@ class Search:
         self.levels: Final = Levels(self.shards)
         self.first: dict[int, Occurrence] = {}
         """The first occurrence of each event that has occurred, by its position in ``program.events``."""
-        self.budget: str | None = None
-        """Why the search is incomplete, as a message. None while nothing has cut it short."""
+        self.budget: Diagnostic | None = None
+        """Why the search is incomplete. None while nothing has cut it short."""
         self.clock: Final = Clock(limits, stop)
         self._expander: Final = Expander(program, native, self.shards, self.levels, threads)
         self.growth: Final = Growth(
@@ -131,7 +133,7 @@ class Search:
             with self._expander.threads_started():
                 self._explore()
             if self._saving is not None and self.budget is not None:
-                self._saving.at_end(self, self.budget == INTERRUPTED)
+                self._saving.at_end(self, self.budget.code is StopReason.INTERRUPTED)
         finally:
             self.clock.end()
         self._report_progress()
@@ -149,7 +151,7 @@ class Search:
             must_grow = self._expand_batch()
             read_logs((shard.block for shard in self.shards), self.levels, self.first)
             self._prepare_next_batch(must_grow)
-            if self.clock.take_turn_to_report():
+            if self.clock.is_report_due():
                 self._report_progress()
         if self.budget is None and self.growth.dropped:
             self.budget = self.growth.reason_for_dropping
@@ -219,7 +221,7 @@ class Search:
             if self._has_unexpanded or self.growth.dropped:  # otherwise the search is complete anyway
                 self.budget = FIRST_VIOLATION
         elif limits.until is not None and any(event.kind is limits.until for event in events):
-            self.budget = f"stopped at the first {limits.until.value}"
+            self.budget = Diagnostic(StopReason.FOUND, f"stopped at the first {limits.until.value}")
         elif must_grow:
             self.growth.grow()
         if self.budget is None and self._has_unexpanded:

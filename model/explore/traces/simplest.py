@@ -15,7 +15,8 @@ from typing import Final, Protocol
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.search.budget import Budget, OutOfTime
+from gangproof.runtime.deadline import OutOfTime
+from model.explore.search.budget import Budget
 from model.explore.search.events import Occurrence
 from model.explore.search.levels import Found
 from model.explore.search.search import Search

@@ -12,8 +12,9 @@ import math
 from collections.abc import Iterator
 from typing import Final
 
+from gangproof.runtime.deadline import OutOfRoom
 from model.language import SpecError
-from model.parameters.budget import Budget, OutOfRoom, OutOfWork
+from model.parameters.budget import Budget, OutOfWork
 from model.parameters.draws.parts import Parts
 from model.parameters.draws.search import in_turns
 from model.parameters.ranges.deciding import Decision

@@ -15,8 +15,9 @@ import itertools
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
+from gangproof.runtime.deadline import OutOfRoom
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
-from model.parameters.budget import OutOfRoom, OutOfWork
+from model.parameters.budget import OutOfWork
 from model.parameters.draws.batches import Batch, Suspect
 from model.parameters.draws.parts import LOWEST_TOP, Parts
 from model.parameters.draws.sampling import Sampler
@@ -254,7 +255,7 @@ class SmallValueSearch:
         )
         found = next(search.finder.visit(machine, point, [*names, *BUILT_IN], MAX_STATES))
         if not found.search.is_complete:
-            raise OutOfRoom
+            raise OutOfRoom("the box has too many states")
         return Summary(found.search.states, frozenset(found.violated), frozenset())
 
 

@@ -11,14 +11,14 @@ import itertools
 from collections.abc import Hashable, Iterable, Mapping, Set
 from typing import Final, Protocol
 
-from gangproof.runtime.deadline import OutOfTime
-from model.parameters.budget import Budget, OutOfRoom
+from gangproof.runtime.deadline import OUT_OF_MEMORY, OutOfRoom, OutOfTime
+from gangproof.runtime.diagnostic import Diagnostic
+from model.parameters.budget import Budget
 from model.parameters.building import COST_TO_CALL
 from model.parameters.points import Point
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.chart import Chart
 from model.parameters.ranges.cover import Cover, Opening
-from model.parameters.ranges.diagrams import OUT_OF_MEMORY
 from model.parameters.ranges.one_set import PlainCosts
 from model.parameters.ranges.question import Question
 from model.parameters.ranges.spot_checks import Differs
@@ -96,13 +96,13 @@ class Census[FactT: Hashable, OpeningT: Opening](Cover[OpeningT]):
         self._too_costly: Final[list[Box]] = []
         """The boxes whose diagrams a further census need not try again."""
 
-    def take(self, record: Record[FactT]) -> str | None:
+    def take(self, record: Record[FactT]) -> Diagnostic | None:
         """Give the facts of each set to ``record``. If something ends that early, return the reason."""
         self._record = record
         try:
             self._cover(self._question)
-        except (OutOfTime, OutOfRoom, Differs) as why:
-            return str(why)
+        except (OutOfTime, OutOfRoom, Differs) as stop:
+            return stop.why
         except MemoryError:  # in a question to a finished chart
             return OUT_OF_MEMORY
         return None
@@ -168,7 +168,7 @@ class Census[FactT: Hashable, OpeningT: Opening](Cover[OpeningT]):
                 return self.survey.chart(box, found)
         except (OutOfRoom, MemoryError, RecursionError) as limit:
             if one_by_one > _HOPELESS:
-                raise OutOfRoom(str(limit) if isinstance(limit, OutOfRoom) else OUT_OF_MEMORY) from None
+                raise OutOfRoom(limit.why if isinstance(limit, OutOfRoom) else OUT_OF_MEMORY) from None
         return None
 
     def _compare(self, chart: Chart[FactT], sets: Iterable[Numbers]) -> list[Numbers]:

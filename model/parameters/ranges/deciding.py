@@ -12,8 +12,9 @@ import itertools
 import math
 from typing import Final
 
+from gangproof.runtime.deadline import OutOfRoom
 from model.language import SpecError
-from model.parameters.budget import Budget, OutOfRoom
+from model.parameters.budget import Budget
 from model.parameters.ranges.box import Box
 from model.parameters.ranges.explicit import ExplicitSearch
 from model.parameters.ranges.findings import Findings

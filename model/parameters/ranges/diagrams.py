@@ -11,8 +11,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+from gangproof.runtime.deadline import OUT_OF_MEMORY, OutOfRoom
 from model.explore.search.memory import available_memory
-from model.parameters.budget import Budget, OutOfRoom
+from model.parameters.budget import Budget
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.circuit import Circuit, Sets
 from model.parameters.ranges.program import OpenProgram
@@ -21,7 +22,6 @@ from model.results.node import Node
 if TYPE_CHECKING:
     from oxidd.bdd import BDDManager
 
-OUT_OF_MEMORY: Final = "memory ran out"
 _BYTES_PER_NODE: Final = 80
 """A node takes about 35. Its table doubles as it grows, and the library aborts the process if that fails."""
 _BYTES_PER_ITEM: Final = 250

@@ -7,9 +7,10 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from gangproof.runtime.deadline import OutOfRoom, out_of_states
 from model.language import Const
 from model.lowering.lower import BUILT_IN_EVENTS, Instance
-from model.parameters.budget import Budget, OutOfRoom
+from model.parameters.budget import Budget
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.evaluation import Evaluation
@@ -141,7 +142,7 @@ class StateGraph:
         if state in self.successors:
             return self.successors[state]
         if len(self.successors) == self._budget.max_states:
-            raise OutOfRoom(f"state budget of {self._budget.max_states:,} ran out")
+            raise OutOfRoom(out_of_states(self._budget.max_states))
         program = self._opened.program
         steps: list[Edge] = []
         enabled = self.none

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from gangproof.runtime.deadline import OutOfRoom, as_stop
 from gangproof.runtime.errors import UsageError
-from model.explore.search.initial import NO_INITIAL_STATE
-from model.language import Machine, SpecError
-from model.parameters.budget import Budget, OutOfRoom
+from model.explore.search.initial import NoInitialState
+from model.language import Machine
+from model.parameters.budget import Budget
 from model.parameters.building import Failure, machine_at
 from model.parameters.cost import SearchCost
 from model.parameters.points import Build, Point
@@ -58,9 +59,7 @@ def search_set[T](search: Callable[[], T], point: Point) -> T | Rejection:
     """Return the result of ``search``, unless a machine has no initial state."""
     try:
         return search()
-    except SpecError as error:
-        if NO_INITIAL_STATE not in error.message:
-            raise
+    except NoInitialState as error:
         return Rejection(point, error)
 
 
@@ -72,4 +71,4 @@ def charge(machine: Machine, verdict: Verdict, budget: Budget) -> None:
 def require_complete(verdict: Verdict) -> None:
     """Raise OutOfRoom if a limit has ended the search, or if the spec is out of date."""
     if verdict.what_to_run or not verdict.coverage.complete:
-        raise OutOfRoom(verdict.coverage.budget or verdict.what_to_run)
+        raise OutOfRoom(verdict.coverage.budget or as_stop(verdict.what_to_run))

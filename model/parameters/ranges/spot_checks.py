@@ -6,6 +6,8 @@ import itertools
 from collections.abc import Callable
 from typing import Final
 
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.diagnostic import Diagnostic
 from model.parameters.points import Point
 from model.parameters.ranges.box import Box
 from model.parameters.ranges.findings import Findings, Summary
@@ -21,10 +23,12 @@ class Differs(Exception):
     """A plain build at ``point`` does not give what the search has found."""
 
     def __init__(self, point: Point) -> None:
-        super().__init__(
+        message = (
             f"the search of the ranges differs from a plain check at {format_values(point)}. Either the spec depends "
             "on more than its parameters, or this is a fault in gangproof"
         )
+        super().__init__(message)
+        self.why = Diagnostic(StopReason.GAVE_UP, message)
 
 
 def spot_check(

@@ -6,11 +6,12 @@ import functools
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from gangproof.runtime.deadline import OUT_OF_MEMORY, OutOfRoom
 from model.explore.coverage.endless import explains_a_missed_end
-from model.parameters.budget import Budget, OutOfRoom
+from model.parameters.budget import Budget
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.circuit import Sets
-from model.parameters.ranges.diagrams import OUT_OF_MEMORY, Diagrams
+from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.fairness import Fairness
 from model.parameters.ranges.findings import Case, Findings, Summary
 from model.parameters.ranges.graph import LEAVES_RANGE, WRITES_TWICE, StateGraph

@@ -5,11 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.runtime.deadline import StopReason
 from model.language import Machine
 from model.lowering.ground import parts
 from model.parameters.smt.arithmetic import Words as Bits
 from model.parameters.smt.arithmetic import words_for
-from model.parameters.smt.solving import INTERRUPTED, Deadline, OutOfTime
+from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding
 from model.prove.horn.answers import clause_of
@@ -63,7 +64,7 @@ class BySpacer:
             if not self._invariants.prove(claim, clauses, self._deadline):
                 return Unproved(False, "Spacer's answer is not an inductive invariant")
         except OutOfTime as out:
-            if str(out) == INTERRUPTED:
+            if out.why.code is StopReason.INTERRUPTED:
                 raise
             return Unproved(False, f"Spacer: {out}")
         self._proved.append(claim)

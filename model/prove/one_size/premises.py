@@ -21,6 +21,7 @@ from model.prove.bounded import Bounded
 from model.prove.claims import premises
 from model.prove.one_size.grounded import Grounded
 from model.prove.strengthen.infer import Inference
+from model.results.basis import Basis
 from model.results.claimed import Claimed
 from model.results.verdict import Outcome
 
@@ -82,8 +83,11 @@ class Premises:
         claim = next(claim for claim in machine.properties if claim.name == event.name)
         premise = premise_text(machine, claim.premises[event.premise])
         if event in self._never_true:
-            outcome = Outcome.VACUOUS if claim.must_apply else Outcome.HOLDS  # the spec may have excused it
-            verdict = replace(verdict, outcome=outcome, how=f"premise never true: {premise}; {verdict.how}")
+            how = f"premise never true: {premise}; {verdict.how}"
+            if claim.must_apply:
+                verdict = verdict.revised(Outcome.VACUOUS, how)
+            else:  # the spec has excused it
+                verdict = verdict.revised(Outcome.HOLDS, how, Basis.RESERVATION)
         else:
-            verdict = replace(verdict, how=f"{verdict.how}; premise not seen to be true in {self.sought_in}: {premise}")
+            verdict = verdict.with_reservation(f"premise not seen to be true in {self.sought_in}: {premise}")
         return replace(claimed, verdict=verdict)

@@ -6,13 +6,14 @@ Both inherit the name and the parameters of the spec from `SpecJson`, and one co
 ``model.results.verdict`` and ``model.results.simulation`` fill them in, and explain the other keys.
 """
 
+from gangproof.runtime.diagnostic import DiagnosticJson
 from model.results.json_types.common import MainJson, OutcomeJson, PropertyJson, SpecJson
 from model.results.json_types.coverage import CoverageJson, VacuityJson, ValuesJson
 from model.results.json_types.traces import TraceJson
 
 
 class VerdictJson(SpecJson, TraceJson):
-    """The verdict of an exhaustive search."""
+    """The verdict of an exhaustive search. stop_reason is the code of budget, and diagnostics has those of warnings."""
 
     verdict: OutcomeJson
     main: list[MainJson]
@@ -23,6 +24,7 @@ class VerdictJson(SpecJson, TraceJson):
     symmetry: str | None
     complete: bool
     budget: str | None
+    stop_reason: str | None
     actions: dict[str, int]
     never_fired: list[str]
     never_entered: list[str]
@@ -33,6 +35,7 @@ class VerdictJson(SpecJson, TraceJson):
     compile_seconds: float
     bytes_per_state: float
     warnings: list[str]
+    diagnostics: list[DiagnosticJson]
     loop_start: int | None
     trace_note: str | None
 

@@ -36,10 +36,11 @@ class MainJson(TypedDict):
 
 
 class PropertyJson(TypedDict):
-    """The verdict of one property. how gives the reason."""
+    """The verdict of one property. how gives the reason in words, and basis is its code."""
 
     name: str
     kind: str
     verdict: OutcomeJson
     how: str
+    basis: str
     trace_length: int | None

@@ -12,6 +12,7 @@ which the induction fails (`InductionFailureJson`). These words occur:
 
 from typing import Literal, NotRequired, TypedDict
 
+from gangproof.runtime.diagnostic import DiagnosticJson
 from model.results.json_types.common import MainJson, OutcomeJson, PropertyJson, SpecJson, StateJson
 from model.results.json_types.traces import TraceJson
 
@@ -144,6 +145,7 @@ class ProofJson(SpecJson, TraceJson):
     searches: list[SearchJson]
     certificate: CertificateStatusJson | None
     warnings: list[str]
+    diagnostics: list[DiagnosticJson]
 
 
 class CertificateJson(TypedDict):

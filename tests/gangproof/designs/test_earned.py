@@ -6,10 +6,10 @@ import pytest
 
 import gangproof
 from gangproof import Between, Outcome, cli
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.testing import assert_holds
 from model.language import Machine, Sort, count_, require
-from model.language.machine.out_of_date import Note
-from model.results.doubts import earned
+from model.results.doubts import ResultCode, earned
 from tests.helpers.gangproof import pool as pool_module
 from tests.helpers.gangproof.pool import pool
 
@@ -63,8 +63,9 @@ def dropped_with_more_jobs(jobs: int = 3, limit: int = 1):
 
 def test_only_a_note_leaves_a_green_answer_green():
     for outcome in Outcome:
-        assert earned(outcome, [Note("the cache is full")]) is outcome
-        assert earned(outcome, ["a new kind of warning"]) is (Outcome.UNKNOWN if outcome else outcome)
+        assert earned(outcome, [Diagnostic.note(ResultCode.NATIVE_CODE, "the cache is full")]) is outcome
+        warning = Diagnostic(ResultCode.NATIVE_CODE, "a warning is a doubt by default")
+        assert earned(outcome, [warning]) is (Outcome.UNKNOWN if outcome else outcome)
 
 
 def test_a_violation_in_a_declared_scope_fails_the_diff_and_its_report(tmp_path):

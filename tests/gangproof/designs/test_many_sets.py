@@ -9,9 +9,10 @@ import pytest
 import gangproof
 from gangproof import Between
 from gangproof.designs.sweeps import points
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.coverage import audit
 from model.language import Machine, require
-from model.language.machine.out_of_date import Note
+from model.results.doubts import ResultCode
 
 COUNTER = """
 from model.language import *
@@ -111,7 +112,7 @@ def test_a_sweep_looks_for_a_hidden_deadlock_in_rows_of_an_earlier_release(tmp_p
 
     with monkeypatch.context() as earlier:
         earlier.setattr(audit, "_lost_end", lambda *_: None)
-        earlier.setattr(audit, "stuck_warning", lambda _: Note(""))
+        earlier.setattr(audit, "stuck_warning", lambda _: Diagnostic.note(ResultCode.IDLE_ACTION, ""))
         earlier.setattr(points, "present_release", lambda: "0.11.1")
         sweep()
     today = sweep()

@@ -7,10 +7,10 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
+from gangproof.runtime.deadline import OutOfTime
 from model.explore import Exploration, explore
 from model.explore.codegen.native import Native
 from model.explore.coverage.blocked import MAX_CONDITIONS, Blockers, conjuncts_of, never_together
-from model.explore.search.budget import OutOfTime
 from model.language import Machine, Sort, require, sum_, when
 from model.results.coverage import Conjunct, Idle, Taken
 from model.results.node import Node

@@ -7,6 +7,7 @@ import json
 
 import pytest
 
+from gangproof.runtime.deadline import out_of_states
 from model.results.trace import Trace
 from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from specs.gang import gang
@@ -22,7 +23,7 @@ def verdict(
         PropertyVerdict(f"p{i}", "always", outcome, "because", trace)
         for i, (outcome, trace) in enumerate(itertools.zip_longest(outcomes, traces))
     )
-    budget = None if complete else "state budget of 9 ran out"
+    budget = None if complete else out_of_states(9)
     coverage = Coverage(9, 12, 2, {"submit": 1, "allocate": fired}, complete, budget, 0.12345, 0.5, 7.77)
     return Verdict("gang", {"apps": 2}, properties, coverage)
 
@@ -84,8 +85,22 @@ def test_json() -> None:
         "verdict": "vacuous",
         "main": [],
         "properties": [
-            {"name": "p0", "kind": "always", "verdict": "holds", "how": "because", "trace_length": None},
-            {"name": "p1", "kind": "always", "verdict": "vacuous", "how": "because", "trace_length": None},
+            {
+                "name": "p0",
+                "kind": "always",
+                "verdict": "holds",
+                "how": "because",
+                "basis": "search",
+                "trace_length": None,
+            },
+            {
+                "name": "p1",
+                "kind": "always",
+                "verdict": "vacuous",
+                "how": "because",
+                "basis": "search",
+                "trace_length": None,
+            },
         ],
         "distinct_states": 9,
         "transitions": 12,
@@ -93,6 +108,7 @@ def test_json() -> None:
         "symmetry": None,
         "complete": True,
         "budget": None,
+        "stop_reason": None,
         "actions": {"submit": 1, "allocate": 3},
         "never_fired": [],
         "never_entered": [],
@@ -104,6 +120,7 @@ def test_json() -> None:
         "compile_seconds": 0.5,
         "bytes_per_state": 7.8,
         "warnings": [],
+        "diagnostics": [],
         "trace_property": None,
         "loop_start": None,
         "trace_note": None,

@@ -27,6 +27,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.packing import PackedProgram, pack
 from model.explore.search.checkpoint.file_format import (
     CheckpointError,
@@ -37,16 +38,18 @@ from model.explore.search.checkpoint.file_format import (
 )
 from model.explore.search.search import Search
 from model.language import Machine
-from model.language.machine.out_of_date import Note
 from model.language.storage.carried import earlier_form, is_stamped, was_unpacked_from
 from model.language.storage.digest import accepted_digests
 from model.language.storage.kept_checks import as_in_release_0_8
 from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning, present_parameters
+from model.results.doubts import ResultCode
 
 INCOMPATIBLE: Final = "was written with another --symmetry setting, or by an incompatible version of gangproof"
 
 
-def machine_to_resume(path: Path, machine: Machine, words: Sequence[str] = ()) -> tuple[Machine, tuple[str, ...]]:
+def machine_to_resume(
+    path: Path, machine: Machine, words: Sequence[str] = ()
+) -> tuple[Machine, tuple[Diagnostic, ...]]:
     """Return the form of ``machine`` that the checkpoint was written for, and a warning if that is an earlier one.
 
     If there is none, return ``machine``, for which `mismatch` gives the reason. ``words`` are for `NeedsMigration`.
@@ -66,7 +69,8 @@ def machine_to_resume(path: Path, machine: Machine, words: Sequence[str] = ()) -
         raise CheckpointError(f"{path} has a machine that this version of gangproof cannot read") from None
     if earlier is not None:
         old, release = earlier
-        return old, (Note(earlier_spec_warning(path, release, "check it without the checkpoint")),)
+        message = earlier_spec_warning(path, release, "check it without the checkpoint")
+        return old, (Diagnostic.note(ResultCode.EARLIER_RELEASE, message),)
     if not is_stamped(header.get("carried")) and is_same_call(header, machine):
         raise NeedsMigration(path, "its states are not those of today's spec", words)
     return machine, ()

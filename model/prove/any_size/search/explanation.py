@@ -20,6 +20,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
+from gangproof.runtime.deadline import StopReason, as_stop
+from gangproof.runtime.diagnostic import Diagnostic
 from model.language.terms.properties import IN_RANGE
 from model.prove.any_size.answers import Answers
 from model.prove.any_size.logic.effects import Step
@@ -33,7 +35,7 @@ from model.prove.any_size.search.refutation import Refuter
 from model.prove.any_size.search.support import Support
 from model.results.claimed import Blocked
 
-GIVEN_UP: Final = "the search reached its limit of work, which --effort raises"
+GIVEN_UP: Final = Diagnostic(StopReason.WORK_LIMIT, "the search reached its limit of work, which --effort raises")
 _DROPPED: Final = "a query was dropped as too large"
 _MAX_FAILURES: Final = 3
 """Each counterexample to induction costs about twenty queries, and several points of the search for a violation."""
@@ -106,7 +108,8 @@ class Explanation:
         has_real_state = blocked is not None and blocked.is_real
         if any(dropped) and not has_real_state:
             blocked, advice = None, SIMPLIFY_IT
-            cause = None if cause == GIVEN_UP else cause
+            if cause is not None and as_stop(cause).code is StopReason.WORK_LIMIT:
+                cause = None
         reasons = [how, _DROPPED if dropped else None, cause]
         self._answers.give_up(name, "; ".join(filter(None, reasons)), blocked, advice)
 

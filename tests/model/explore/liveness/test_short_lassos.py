@@ -9,10 +9,11 @@ from functools import cache
 
 import pytest
 
+from gangproof.runtime.deadline import OutOfBudget, OutOfTime
 from model.explore import Exploration
 from model.explore.liveness import shortest
 from model.explore.liveness.shortest import ShortLoops
-from model.explore.search.budget import OutOfBudget, OutOfMemory, OutOfTime
+from model.explore.search.budget import OutOfMemory
 from model.language import Expr, Machine, Property, choose, one_of, require, strong, weak
 from model.results.trace import Trace
 from model.results.verdict import PropertyVerdict

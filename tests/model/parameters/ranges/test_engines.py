@@ -19,8 +19,8 @@ from model.parameters.ranges.explicit import ExplicitSearch
 from model.parameters.ranges.findings import Findings, Summary
 from model.parameters.ranges.opening import open_box
 from model.parameters.ranges.symbolic import search_symbolically
+from model.results.basis import Basis
 from model.results.merging import entered_blocks
-from model.results.property_verdict import STOPS_AT_INVALID_STEP
 from model.results.verdict import Outcome, ScopeVerdict
 from tests.helpers.model.range_specs import BOX, recipes, spec_of
 
@@ -39,7 +39,7 @@ def summary_of(verdict):
     if verdict is None:
         return Summary(0, frozenset(), frozenset())
     violated = frozenset(result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED)
-    undecided = frozenset(result.name for result in verdict.properties if result.how == STOPS_AT_INVALID_STEP)
+    undecided = frozenset(result.name for result in verdict.properties if result.basis is Basis.INVALID_STEP)
     return Summary(verdict.coverage.distinct_states, violated, undecided)
 
 
