@@ -42,13 +42,13 @@ def saving_on_interrupt(spec_name: str, resumed: Path | None) -> Saving:
 
 def print_how_to_resume(verdict: Checked, *, was_asked_for: bool) -> None:
     """Give the command that continues an unfinished search, or say that an expected checkpoint is missing."""
-    from model.explore import INTERRUPTED
+    from gangproof.runtime.deadline import StopReason
     from model.results.verdict import Outcome
 
     # `coverage.complete` says that every state was visited. Otherwise `coverage.budget` says what ended the search.
     is_complete = verdict.coverage.complete
     unfinished = not is_complete or any(result.outcome is Outcome.UNKNOWN for result in verdict.properties)
-    is_stopped = verdict.coverage.budget == INTERRUPTED or (was_asked_for and not is_complete)
+    is_stopped = verdict.coverage.stop_reason is StopReason.INTERRUPTED or (was_asked_for and not is_complete)
     saved = verdict.checkpoint
     if saved and unfinished:
         # --manifests needs an empty directory, so the next run must go without it once the files are written.

@@ -11,6 +11,7 @@ from gangproof.designs.specs import Spec, current_machine, machine
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Code
 from gangproof.runtime.arguments import fields_of
+from gangproof.runtime.diagnostic import DiagnosticJson, diagnostics_json
 from gangproof.runtime.errors import UsageError
 from model.explain.listing import Listing, listing
 from model.explain.stepping import Run
@@ -36,6 +37,7 @@ class ShowAnswer(SpecJson):
 
     parts: list[DeclarationJson]
     warnings: Sequence[str]
+    diagnostics: Sequence[DiagnosticJson]
 
 
 def show_answer(result: Listing) -> ShowAnswer:
@@ -51,7 +53,13 @@ def show_answer(result: Listing) -> ShowAnswer:
         }
         for p in result.parts
     ]
-    return {"spec": result.spec, "parameters": result.parameters, "parts": parts, "warnings": result.warnings}
+    return {
+        "spec": result.spec,
+        "parameters": result.parameters,
+        "parts": parts,
+        "warnings": list(map(str, result.warnings)),
+        "diagnostics": diagnostics_json(result.warnings),
+    }
 
 
 @dataclass(frozen=True, slots=True)

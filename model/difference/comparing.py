@@ -9,6 +9,8 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from gangproof.runtime.deadline import INTERRUPTED, OutOfBudget, out_of_time
+from gangproof.runtime.diagnostic import Diagnostic
 from model.difference.costs import figures_of
 from model.difference.declarations import edits_between, redefined_properties
 from model.difference.evidence import NO_EFFECT, SLIP, Edited, Effect, Inclusion, MostCalls
@@ -22,14 +24,11 @@ from model.difference.sides import CheckLimits
 from model.difference.trends import Trends
 from model.explain.evidence import with_evidence
 from model.explain.scenes import illustrated
-from model.explore import INTERRUPTED, Exploration, Progress
-from model.explore.search.budget import OutOfBudget
-from model.explore.search.limits import out_of_time
+from model.explore import Exploration, Progress
 from model.language import Action, Location, Machine
-from model.language.machine.out_of_date import Note
 from model.language.printing.helpers import HelperWording
 from model.language.terms.walking import walk
-from model.results.doubts import hidden_deadlocks
+from model.results.doubts import ResultCode, hidden_deadlocks
 from model.results.merging import without_blocks
 from model.results.trace import in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
@@ -118,7 +117,10 @@ def difference(
         )
         for name in olds | news
     )
-    warnings = [*warnings_of_both(old_verdict, new_verdict), *map(Note, _other_parameters(old, new))]
+    warnings = [
+        *warnings_of_both(old_verdict, new_verdict),
+        *(Diagnostic.note(ResultCode.OTHER_PARAMETERS, text) for text in _other_parameters(old, new)),
+    ]
     only_old = _with_pictures(old, comparison.inclusion("old", "new")) if mapping is None else None
     only_new = _with_pictures(new, comparison.inclusion("new", "old"))
     most_calls, totals = comparison.figures() if mapping is None else ({}, {})
@@ -304,7 +306,7 @@ def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, 
     return {at: frozenset(lines) for at, lines in texts.items()}
 
 
-def warnings_of_both(old: Verdict, new: Verdict) -> list[str]:
+def warnings_of_both(old: Verdict, new: Verdict) -> list[Diagnostic]:
     """Return each warning once. One that only the old spec has says so, and cannot hide a fault of the new one."""
     if not (old.audit.lost_end or hidden_deadlocks(old.warnings)):
         new = new.warning_of_lost_end()  # a violation that both specs have must not stand in for it
@@ -313,9 +315,8 @@ def warnings_of_both(old: Verdict, new: Verdict) -> list[str]:
     return list(dict.fromkeys([*of_old, *new.warnings]))
 
 
-def _about_the_old_spec(warning: str) -> Note:
-    """The remark comes last, because reports for CI take the file and the line from the beginning."""
-    return Note(f"{warning} (This is about the old spec.)")
+def _about_the_old_spec(warning: Diagnostic) -> Diagnostic:
+    return warning.reworded(f"{warning.message} (This is about the old spec.)").as_note()
 
 
 def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:

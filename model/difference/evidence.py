@@ -15,14 +15,17 @@ import math
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-from model.language.machine.out_of_date import Note
+from gangproof.runtime.diagnostic import Diagnostic
+from model.results.doubts import ResultCode
 from model.results.outcome import Outcome
 from model.results.trace import Trace, in_steps
 
 SLIP: Final = "a spec has a likely slip"
 """Why an `Inclusion` is UNKNOWN if no differing run was found, but one of the specs has warnings."""
-NO_EFFECT: Final = Note("The change has no effect at these sizes, so it was not tested")
-"""The warning for an `Effect` that ``is_none``. A `Note` changes no outcome."""
+NO_EFFECT: Final = Diagnostic.note(
+    ResultCode.NO_EFFECT, "The change has no effect at these sizes, so it was not tested"
+)
+"""The warning for an `Effect` that ``is_none``. A note changes no outcome."""
 
 
 @dataclass(frozen=True, slots=True)

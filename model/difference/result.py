@@ -19,6 +19,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UnknownKeyError
 from model.difference.evidence import Edited, Effect, Inclusion, MostCalls
 from model.difference.property_change import Change, PropertyChange, Trend
@@ -80,7 +81,7 @@ class Difference:
     properties: tuple[PropertyChange, ...]
     left_out: tuple[PropertyChange, ...] = ()
     """With the option ``only``, the properties that do not count."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
 
     # How the behaviour differs.
     effect: Effect = field(default_factory=Effect)

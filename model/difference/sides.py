@@ -10,13 +10,14 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.deadline import OutOfBudget
 from model.difference.graphs import Mask, leaving
 from model.difference.observing import Observer
 from model.explore import Exploration
 from model.explore.costs.totals import with_idle_steps
 from model.explore.graph import Graph
 from model.explore.layout import Field
-from model.explore.search.budget import Budget, OutOfBudget
+from model.explore.search.budget import Budget
 from model.explore.traces.steps import Numbers, Steps
 from model.export.columns import Column
 from model.results.node import Node

@@ -13,6 +13,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from model.difference.comparing import never_run, warnings_of_both
 from model.difference.evidence import NO_EFFECT, Effect, Inclusion, MostCalls
 from model.difference.facts import Fact, FactKind, facts_of
@@ -240,7 +241,9 @@ def _shortest(inclusions: Sequence[Inclusion]) -> Inclusion:
     return next((inclusion for inclusion in inclusions if inclusion.outcome is Outcome.UNKNOWN), inclusions[0])
 
 
-def _warnings(parts: Sequence[Difference], old: Verdict, new: Verdict, *, has_no_effect: bool) -> tuple[str, ...]:
+def _warnings(
+    parts: Sequence[Difference], old: Verdict, new: Verdict, *, has_no_effect: bool
+) -> tuple[Diagnostic, ...]:
     """Only the merged verdicts say which when blocks no set enters."""
     of_one_set = {text for part in parts for text in warnings_of_both(part.old, part.new)}
     if not has_no_effect:

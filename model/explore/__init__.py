@@ -22,9 +22,10 @@ search only notes which batch of states it was expanding when it found a state, 
 to find a predecessor. The run is then replayed in the reference interpreter, `model.semantics`.
 """
 
+from gangproof.runtime.deadline import INTERRUPTED
 from model.explore.explorer import Exploration, explore
 from model.explore.search.checkpoint.file_format import CheckpointError
-from model.explore.search.limits import INTERRUPTED, Progress
+from model.explore.search.limits import Progress
 from model.explore.search.saving import Saving
 from model.explore.search.spill import SpillError
 from model.explore.walks.simulate import simulate

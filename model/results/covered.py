@@ -86,12 +86,12 @@ class Covered:
         return f"{self.share_searched} of {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
 
     @property
-    def but_not(self) -> str:
-        """What follows the `extent`, if that leaves out the spec's own values. A fault may need them."""
+    def omitted_defaults(self) -> str:
+        """A sentence, if the ranges leave out the spec's own values. A fault may need them."""
         if not self.defaults_outside:
             return ""
         noun = "default" if len(self.defaults_outside) == 1 else "defaults"
-        return f". The ranges leave out the {noun} {format_values(self.defaults_outside)}"
+        return f"The ranges leave out the {noun} {format_values(self.defaults_outside)}"
 
     @property
     def not_everywhere(self) -> str:

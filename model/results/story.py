@@ -10,7 +10,7 @@ After step 2:                             the ending: what is wrong, and what is
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from gangproof.output import document
 from gangproof.output.document import Block, Fact, Facts, Step, Steps, Table
@@ -20,6 +20,9 @@ from model.results.json_types.traces import ReasonJson, StoryJson
 @dataclass(frozen=True, slots=True)
 class Reason(Fact):
     """A fact that an engine has found."""
+
+    is_about_original: bool = field(default=False, kw_only=True, compare=False, repr=False)
+    """Whether it says what a step of a variation would have done without the change."""
 
     def to_json(self) -> ReasonJson:
         """The same as JSON."""

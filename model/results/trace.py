@@ -137,6 +137,8 @@ class Evidence:
     """The indices of the cells and helpers that violate the property, also in the cases that ``reasons`` omits."""
     place: str = field(default="", compare=False, repr=False, kw_only=True)
     """Such as "After step 7", if ``heading`` says only where the property is violated."""
+    summary: str = field(default="", compare=False, repr=False, kw_only=True)
+    """The heading as a sentence of its own, if ``heading`` ends with words that lead to the ``reasons``."""
     assumptions: Assumptions | None = field(default=None, compare=False, repr=False, kw_only=True)
     """Only a lasso has them."""
     story: Story | None = field(default=None, compare=False, repr=False, kw_only=True)

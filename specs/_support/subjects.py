@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import enum
 import inspect
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from gangproof.runtime.cells import cell_label
 from gangproof.runtime.owners import owner_of
@@ -40,24 +41,47 @@ _CODE_BY_DEFAULT: Final = {
 """The names by which `check` means the code, and ``prove --any`` the document. Each has what that proof would hide."""
 
 
+class _SubjectKind(enum.Enum):
+    """What a machine models."""
+
+    OWN = enum.auto()
+    """The user has written it, or a part of it."""
+    CODE = enum.auto()
+    """The current edition of a bundled spec, unchanged."""
+    DOCUMENT = enum.auto()
+    """A design document, or a variation of one."""
+    OTHER = enum.auto()
+
+
+class _Subject(NamedTuple):
+    """What a machine models, as a value and in words."""
+
+    kind: _SubjectKind
+    text: str = ""
+
+
 def subject_of(machine: Machine) -> str:
-    """Return whether ``machine`` is the user's, a design document, a model of released code, or a slice."""
+    """Return in words whether ``machine`` is the user's, a design document, a model of released code, or a slice."""
+    return _subject(machine).text
+
+
+def _subject(machine: Machine) -> _Subject:
     call = machine.sized_by
     files = [code.co_filename for code, _ in machine._audit.scopes.values()]
     if call is not None and inspect.isfunction(function := inspect.unwrap(call.func)):
         files.insert(0, function.__code__.co_filename)
     if own := [file for file in files if not owner_of(file).is_ours]:
         is_file = own[-1].endswith(".py") and cell_label(own[-1]) is None
-        return f"your file {Path(own[-1]).name}" if is_file else "your own spec"
+        return _Subject(_SubjectKind.OWN, f"your file {Path(own[-1]).name}" if is_file else "your own spec")
     if call is None:
-        return ""
+        return _Subject(_SubjectKind.OTHER)
     return _bundled_subject(machine, Path(files[0]), of_edition(call.func, call.keywords))
 
 
 def remark_on_code(machine: Machine) -> str:
     """Return what the reader of a verdict about released code should run as well, if anything."""
     name = machine.name
-    if subject_of(machine) != f"models {_MODELLED.get((name, 'current'))}":
+    if _subject(machine).kind is not _SubjectKind.CODE:
         return ""
     if name in _CODE_BY_DEFAULT:
         return f"This is about the code. `gangproof prove {name} --any` is about {_DOCUMENT}."
@@ -90,7 +114,7 @@ def costly_to_open(machine: Machine) -> tuple[str, ...]:
 
 def pointer_to_code(machine: Machine) -> str:
     """Return a sentence for an answer about the document, if `check` means the code by the same name."""
-    if machine.name not in _CODE_BY_DEFAULT or _DOCUMENT not in subject_of(machine):
+    if machine.name not in _CODE_BY_DEFAULT or _subject(machine).kind is not _SubjectKind.DOCUMENT:
         return ""
     code = _MODELLED[machine.name, "current"]
     return f"`gangproof check {machine.name}` is about {code}{_CODE_BY_DEFAULT[machine.name]}."
@@ -109,18 +133,20 @@ def _root(machine: Machine) -> Machine:
     return machine
 
 
-def _bundled_subject(machine: Machine, file: Path, values: Mapping[str, Any]) -> str:
-    """``file`` has the function that was called with ``values``. The result is empty for a part of a spec."""
+def _bundled_subject(machine: Machine, file: Path, values: Mapping[str, Any]) -> _Subject:
+    """``file`` has the function that was called with ``values``. The text is empty for a part of a spec."""
     root = _root(machine)
     edition = shown(values.get(EDITION))
     is_varied = unchanged(machine) is not None
     if file.parent.name == "slice":
-        return "a slice, which abstracts the spec"
+        return _Subject(_SubjectKind.OTHER, "a slice, which abstracts the spec")
     if modelled := _MODELLED.get((root.name, edition)):
         is_changed = values.get("repaired") or (is_varied and file.name == "machine.py")
-        return f"models {modelled}" + (", with changes" if is_changed else "")
+        if is_changed:
+            return _Subject(_SubjectKind.OTHER, f"models {modelled}, with changes")
+        return _Subject(_SubjectKind.CODE if edition == "current" else _SubjectKind.OTHER, f"models {modelled}")
     if root.name not in SOURCE_DESIGNS or (edition is None and file.name != "design.py"):
-        return ""
+        return _Subject(_SubjectKind.OTHER)
     if is_varied or (edition and selects_a_variation(root.name, values)):
-        return f"a variation of {_DOCUMENT}"
-    return f"{_DOCUMENT}, in design.py" if file.name == "design.py" else _DOCUMENT
+        return _Subject(_SubjectKind.DOCUMENT, f"a variation of {_DOCUMENT}")
+    return _Subject(_SubjectKind.DOCUMENT, f"{_DOCUMENT}, in design.py" if file.name == "design.py" else _DOCUMENT)

@@ -21,9 +21,9 @@ from gangproof.designs.diff.runs import (
 from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Medium, Only, Patch, Status, Table
 from gangproof.output.text import counted
 from model.difference import Difference
-from model.difference.evidence import NO_EFFECT
 from model.difference.facts import Fact, FactKind
 from model.difference.property_change import Trend
+from model.results.doubts import ResultCode
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
 
@@ -135,7 +135,7 @@ def notes(found: Difference) -> Iterator[Block]:
     """Yield the changes that a notebook's cells have made, and the warnings that are not in the headline."""
     changes = dict.fromkeys([*found.old.background.changes, *found.new.background.changes])
     yield changes_in_force(list(changes))
-    yield warning_lines(text for text in found.warnings if text != NO_EFFECT)
+    yield warning_lines(warning for warning in found.warnings if warning.code is not ResultCode.NO_EFFECT)
     if found.lost_actions:
         names = ", ".join(found.lost_actions)
         yield f"No run of the new spec has {names}. If that is meant, excuse it with m.excuse."

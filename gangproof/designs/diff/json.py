@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict, cast
 
+from gangproof.runtime.diagnostic import DiagnosticJson, diagnostics_json
 from model.difference.facts import Fact, FactKind
 from model.results.json_types.common import OutcomeJson, SpecJson
 from model.results.json_types.sets import DrawsJson, RangesJson
@@ -93,6 +94,7 @@ class DifferenceJson(TypedDict):
     only_new: InclusionJson
     only_old: InclusionJson | None
     warnings: Sequence[str]
+    diagnostics: Sequence[DiagnosticJson]
     still_violated: Sequence[str]
     no_effect: bool
     most_calls: dict[str, MostCallsJson]
@@ -280,7 +282,8 @@ def _difference(result: Diffed) -> DifferenceJson:
         "refines": None if result.refines is None else result.refines.value,
         "only_new": _inclusion(result.only_new),
         "only_old": None if result.only_old is None else _inclusion(result.only_old),
-        "warnings": result.warnings,
+        "warnings": list(map(str, result.warnings)),
+        "diagnostics": diagnostics_json(result.warnings),
         "still_violated": result.still_violated,
         "no_effect": result.effect.is_none,
         "most_calls": {name: {"old": old, "new": new} for name, (old, new) in result.most_calls.items()},

@@ -150,8 +150,8 @@ def _reservations(found: DifferenceInRanges) -> Iterator[str]:
         yield "The variation rejects some sets, and its base may accept them; to count those, name both specs"
     if found.outcome is Outcome.VACUOUS and changes.only_new:
         yield "This is said of the sets that both specs accept; the others were searched only for faults"
-    if found.outcome is Outcome.HOLDS and changes.covered.but_not:
-        yield changes.covered.but_not.removeprefix(". ")
+    if found.outcome is Outcome.HOLDS and changes.covered.omitted_defaults:
+        yield changes.covered.omitted_defaults
     if found.effect.is_none:
         yield NO_EFFECT
     if found.outcome is Outcome.HOLDS and found.new.caution:

@@ -127,12 +127,16 @@ def _headline(result: FuzzedDriver) -> str:
 
 def _sizes(result: FuzzedDriver) -> str:
     if result.draws and result.draws.sets:
-        ranges = " ".join(f"{name}={values}" for name, values in result.draws.ranges.items())
-        return f", in {result.draws.sets + 1:,} sets within {ranges}"
+        return f", {_drawn_sets(result.draws)}"
     numbers = {name: value for name, value in result.parameters.items() if isinstance(value, list) or is_numeric(value)}
     if result.scopes or not numbers:
         return ""
     return f", {'with' if result.is_replay else 'only with'} {format_values(numbers)}"
+
+
+def _drawn_sets(draws: DrawnSets) -> str:
+    ranges = " ".join(f"{name}={values}" for name, values in draws.ranges.items())
+    return f"in {draws.sets + 1:,} sets within {ranges}"
 
 
 def _parting(played: Played) -> str:
@@ -196,7 +200,7 @@ def _notes_on_parting(result: FuzzedDriver, played: Played) -> Iterator[str]:
         f"{counted(result.runs, 'run')}, first near the counterexample and then at random."
     )
     if result.draws and result.draws.sets:
-        yield f"These are {_sizes(result).removeprefix(', ')}."
+        yield f"These are {_drawn_sets(result.draws)}."
     if played.other_failure:
         if played.parting_step is not None:
             yield f"Some runs ended early, because they failed in another way: {played.other_failure}"

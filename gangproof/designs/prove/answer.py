@@ -42,6 +42,7 @@ from gangproof.output.document import (
     Section,
     Timed,
 )
+from model.results.basis import Basis
 from model.results.claimed import Claimed
 from model.results.covered import in_sets
 from model.results.main_properties import MAX_LISTED, provable
@@ -144,8 +145,7 @@ def reasons(result: Proved) -> Iterator[str]:
     main = {verdict.name for verdict in result.main_verdicts}
     names: dict[tuple[Outcome, str], list[str]] = {}
     for verdict in result.properties:
-        # The provers separate a reservation from the method with a semicolon.
-        has_reservation = verdict.outcome is Outcome.HOLDS and verdict.name in main and "; " in verdict.how
+        has_reservation = verdict.basis is Basis.RESERVATION and verdict.name in main
         if has_reservation or verdict.outcome in (Outcome.UNKNOWN, Outcome.VACUOUS):
             names.setdefault((verdict.outcome, verdict.how), []).append(verdict.name)
     for (outcome, how), alike in names.items():
