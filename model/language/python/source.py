@@ -23,19 +23,22 @@ class Source:
             self.tree = ast.parse(text)
         self.parents: dict[ast.AST, ast.AST] = {}
         self._by_end: dict[tuple[int | None, ...], list[ast.expr]] = {}
-        self._functions: dict[tuple[str, int], Function] = {}
+        self._functions: dict[int, list[ast.FunctionDef | ast.Lambda]] = {}
         for node in ast.walk(self.tree):
             self.parents.update(dict.fromkeys(ast.iter_child_nodes(node), node))
             if isinstance(node, ast.expr):
                 self._by_end.setdefault((node.end_lineno, node.end_col_offset), []).append(node)
-            if isinstance(node, ast.Lambda):
-                self._functions["<lambda>", node.lineno] = node
-            elif isinstance(node, ast.FunctionDef):
-                self._functions[node.name, min([node.lineno, *(each.lineno for each in node.decorator_list)])] = node
+            if isinstance(node, ast.FunctionDef | ast.Lambda):
+                self._functions.setdefault(first_line(node), []).append(node)
 
     def function(self, code: CodeType) -> Function | None:
         """Return the definition of ``code``."""
-        return self._functions.get((code.co_name, code.co_firstlineno))
+        candidates = reversed(self.functions_at(code.co_firstlineno))
+        return next((node for node in candidates if getattr(node, "name", "<lambda>") == code.co_name), None)
+
+    def functions_at(self, line: int) -> list[ast.FunctionDef | ast.Lambda]:
+        """Return the functions whose code begins in ``line``."""
+        return self._functions.get(line, [])
 
     def expression(self, code: CodeType, offset: int) -> ast.expr | None:
         """Return the expression that the instruction at ``offset`` evaluates or assigns to."""
@@ -62,6 +65,12 @@ class Source:
     def enclosing(self, node: ast.AST) -> Function | ast.Module:
         """Return the innermost function around ``node``, or the module."""
         return next((each for each in self.ancestors(node) if isinstance(each, Function)), self.tree)
+
+
+def first_line(function: ast.FunctionDef | ast.Lambda) -> int:
+    """Return the line in which the code of ``function`` begins, which is that of its first decorator."""
+    decorators = function.decorator_list if isinstance(function, ast.FunctionDef) else []
+    return decorators[0].lineno if decorators else function.lineno
 
 
 @functools.lru_cache(maxsize=4096)

@@ -28,7 +28,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from gangproof.runtime.signatures import signature_of
 from model.language.python.errors import SpecError, definition, where
-from model.language.python.redirection import BORROWING, as_read, copy_of, redirected
+from model.language.python.redirection import BORROWING, as_read, code_of, copy_of, redirected
 from model.language.terms.environments import Environment
 from model.language.terms.types import WIDER_ENUMS
 
@@ -307,6 +307,12 @@ def _changed_name(replacement: Replacement, name: str) -> SpecError:
         f"set it before, or give the replacement a parameter {name}={name}",
         definition(replacement.function.__code__),
     )
+
+
+def is_forwarding(function: object) -> bool:
+    """Return whether ``function`` only passes its call on: it is a helper that is replaced now, or ``old``."""
+    plain = function.__func__ if type(function) is MethodType else function
+    return type(plain) is _Old or (type(plain) is FunctionType and plain.__code__ is not code_of(plain))
 
 
 class _Old:

@@ -15,6 +15,7 @@ from typing import Any
 
 from gangproof.runtime.owners import owner_of
 from model.language.python.origins import STAGE
+from model.language.terms.amendments import is_forwarding
 from model.language.terms.expressions import Expr
 from model.language.terms.types import BOOL
 from model.language.translation import functions, words
@@ -49,8 +50,9 @@ def callee(function: Any) -> Any:
         replacement = words.REPLACEMENTS.get(function)
     runs = replacement or translated(function)
     is_own_method = isinstance(function, MethodType) and isinstance(function.__self__, Container)
-    is_users_class = isinstance(function, type) and owner_of(function).is_users and not issubclass(function, enum.Enum)
-    current().calls.append(Call(function, bool(replacement) or is_own_method or is_users_class or is_translated(runs)))
+    is_own_class = isinstance(function, type) and owner_of(function).is_spec and not issubclass(function, enum.Enum)
+    understands = bool(replacement) or is_own_method or is_own_class or is_translated(runs) or is_forwarding(function)
+    current().calls.append(Call(function, understands))
     return runs
 
 
@@ -140,6 +142,8 @@ def callback(function: Callable[..., Any]) -> Callable[..., Any]:
     runs = translated(function)
     if not is_translated(runs):
         return function
+    if current().calls and is_forwarding(current().calls[-1].function):  # which only passes the result on
+        return runs
 
     @functools.wraps(function)
     def call(*given: Any, **named: Any) -> Any:

@@ -14,9 +14,9 @@ from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode
 from model.language.python.errors import SpecError, definition
 from model.language.python.redirection import code_of
-from model.language.python.source import source_of
+from model.language.python.source import first_line, source_of
 from model.language.terms.environments import CACHE
-from model.language.translation.syntax import RUNTIME, Function, rewritten
+from model.language.translation.syntax import RUNTIME, Function, copied, place, rewritten
 
 _MARK: Final = "<translated>"
 """The last constant of translated code."""
@@ -39,11 +39,11 @@ def translated(function: Any) -> Any:
     if kind is CACHE:  # its results depend on the state
         return translated(function.__wrapped__)
     if kind is not FunctionType:
-        is_callable_object = owner_of(kind).is_users and callable(function) and not isinstance(function, type)
+        is_callable_object = owner_of(kind).is_spec and callable(function) and not isinstance(function, type)
         return translated(function.__call__) if is_callable_object else function
     code = function.__code__
     # A helper that a variation has replaced must go its way through `amendments`.
-    if not owner_of(function).is_users or code is not code_of(function) or is_translated(function):
+    if not owner_of(function).is_spec or code is not code_of(function) or is_translated(function):
         return function
     new = _translated_code(code)
     cells = dict(zip(code.co_freevars, function.__closure__ or (), strict=True))
@@ -73,31 +73,21 @@ def _translated_code(code: CodeType) -> CodeType:
     return new.replace(co_name=code.co_name, co_qualname=code.co_qualname)
 
 
-def _definitions(code: CodeType) -> Iterator[Function]:
-    """Yield the functions that begin in the first line of ``code``. Several lambdas may."""
+def _definitions(code: CodeType) -> list[Function]:
+    """Return the functions that begin in the first line of ``code``. Several lambdas may."""
     source = source_of(code)
-    if source is None:
-        return
-    for node in source.parents:
-        if isinstance(node, ast.Lambda) and node.lineno == code.co_firstlineno:
-            yield node
-        elif isinstance(node, ast.FunctionDef):
-            if _first_line(node) == code.co_firstlineno:
-                yield node
-
-
-def _first_line(function: ast.FunctionDef) -> int:
-    """A function's code begins at its first decorator."""
-    return function.decorator_list[0].lineno if function.decorator_list else function.lineno
+    return [] if source is None else source.functions_at(code.co_firstlineno)
 
 
 def _is_source_of(function: Function, code: CodeType) -> bool:
     if any(name.startswith("@py") for name in (*code.co_varnames, *code.co_names)):  # pytest has rewritten an assert
         return isinstance(function, ast.FunctionDef)
     try:
-        return list(_fingerprint(_compiled(_bare(function), code))) == list(_fingerprint(code))
+        compiled = _compiled(_bare(function), code)
     except SyntaxError:
         return False
+    is_equal = compiled.replace(co_name=code.co_name, co_flags=code.co_flags) == code  # which is quick, and usual
+    return is_equal or list(_fingerprint(compiled)) == list(_fingerprint(code))
 
 
 def _fingerprint(code: CodeType) -> Iterator[object]:
@@ -110,15 +100,16 @@ def _fingerprint(code: CodeType) -> Iterator[object]:
 
 
 def _bare(function: Function) -> Function:
-    """Return ``function`` without what Python evaluates at its definition."""
-    bare = copy.deepcopy(function)
+    """Return ``function`` without what Python evaluates at its definition. The two share their statements."""
+    bare = copy.copy(function)
+    bare.args = copied(function.args)
     bare.args.defaults, bare.args.kw_defaults = [], [None] * len(bare.args.kwonlyargs)
     for parameter in ast.walk(bare.args):
         if isinstance(parameter, ast.arg):
             parameter.annotation = None
     if isinstance(bare, ast.FunctionDef):
         bare.name = "<function>"  # its own name must still mean what it means outside
-        bare.lineno = _first_line(bare)
+        bare.lineno = first_line(bare)
         bare.decorator_list, bare.returns, bare.type_params = [], None, []
     return bare
 
@@ -127,9 +118,10 @@ def _compiled(function: Function, model: CodeType) -> CodeType:
     """Compile ``function`` inside one that has the names which ``model`` captures."""
     parameters = ast.arguments(args=[ast.arg(name) for name in model.co_freevars])
     statement = function if isinstance(function, ast.FunctionDef) else ast.Expr(function)
-    module = ast.fix_missing_locations(ast.Module([ast.FunctionDef("<outer>", parameters, [statement])]))
+    outer = ast.FunctionDef("<outer>", parameters, [statement])
+    place(outer, function)
     with warnings.catch_warnings(action="ignore"):  # Python has shown them when it compiled the file
-        code: CodeType = compile(module, model.co_filename, "exec", dont_inherit=True)
+        code: CodeType = compile(ast.Module([outer]), model.co_filename, "exec", dont_inherit=True)
     for _ in range(2):
         code = next(constant for constant in code.co_consts if isinstance(constant, CodeType))
     return code

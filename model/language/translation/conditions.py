@@ -23,6 +23,8 @@ type Symbols = tuple[Symbol, ...]
 
 _MAX_NODES = 40
 """A larger expression gets a name. Without names, the text of an unrolled loop would double with each pass."""
+_MAX_WRITTEN_NODES = 3_000
+"""The same outside such loops, for what the user has written. Listings show that by its source, however large."""
 _MAX_DEPTH = 40
 """A deeper one is kept in a local variable. Engines walk expressions by recursion, and so limit their depth."""
 _MAX_INDICES = 3
@@ -92,13 +94,34 @@ def mentions(expr: Expr, uids: Iterable[int]) -> bool:
 
 def named(name: str, expr: Any) -> Any:
     """Return ``expr`` or, if it is large, a ``let`` of it. Any other value is returned as it is."""
-    if not isinstance(expr, Expr) or not _is_large(expr) or mentions(expr, current().placeholders):
+    if not isinstance(expr, Expr) or _size(expr) <= _MAX_NODES or mentions(expr, current().placeholders):
         return expr
     current().has_names = True
     if _depth(expr) > _MAX_DEPTH and (kept := _kept(name, expr)) is not None:
         return kept
     definition = define(current().recording.unique(name), expr, is_encoding=False)
     return replace(definition, origin=current_site())()
+
+
+def named_in_loops(name: str, expr: Any) -> Any:
+    """Like `named`, for an expression that is seldom repeated unless a loop is unrolled."""
+    reading = current()
+    if isinstance(expr, Expr) and not (reading.passes or reading.has_sequence):
+        if _size(expr) <= _MAX_WRITTEN_NODES and (_size(expr) <= _MAX_DEPTH or _depth(expr) <= _MAX_DEPTH):
+            return expr
+    return named(name, expr)
+
+
+def _size(expr: Expr) -> int:
+    """Return the number of nodes in the text of ``expr``, which has a shared part once for each use."""
+    if isinstance(expr, Let) and expr.definition.is_encoding:  # a digest has its text at each use
+        return 1 + _size(expr.definition.body)
+    if isinstance(expr, Let | Read | Lookup | Symbol | Const):
+        return 1
+    sizes = current().sizes
+    if id(expr) not in sizes:
+        sizes[id(expr)] = expr, 1 + sum(map(_size, children(expr)))
+    return sizes[id(expr)][1]
 
 
 def _depth(expr: Expr) -> int:
@@ -137,19 +160,6 @@ def _kept(name: str, expr: Expr) -> Expr | None:
     )
     reading.begin_stage(recording.stage)
     return read_value() if read_is_defined is None else Partial(read_is_defined(), read_value(), read_value())
-
-
-def _is_large(expr: Expr) -> bool:
-    todo = [expr]
-    for _ in range(_MAX_NODES):
-        if not todo:
-            return False
-        part = todo.pop()
-        if isinstance(part, Let) and part.definition.is_encoding:  # a digest has its text at each use
-            todo.append(part.definition.body)
-        elif not isinstance(part, Let | Read | Lookup):
-            todo += children(part)
-    return True
 
 
 def with_symbols(expr: Expr, by: Mapping[int, Symbol]) -> Expr:

@@ -29,7 +29,7 @@ from model.language.translation.conditions import (
     both,
     either,
     for_all,
-    named,
+    named_in_loops,
     negation,
 )
 from model.language.translation.reading import Form, Place, caller, current, refuse
@@ -123,7 +123,7 @@ def _merged(first: State, second: State) -> State:
         is_first: Condition = mine[0]
         is_reached = choice(is_first, both(*mine[1:]), both(*theirs[1:]))
     else:
-        is_first = named("condition", both(*mine))
+        is_first = named_in_loops("condition", both(*mine))
         is_reached = either(is_first, both(*theirs))
 
     def join(name: str, one: Any, other: Any) -> Any:
@@ -136,7 +136,7 @@ def _merged(first: State, second: State) -> State:
 
 def as_path(condition: Condition) -> tuple[Expr, ...]:
     """Return what ``condition`` adds to a path."""
-    return () if condition is True else (read_here(named("condition", lift(condition))),)
+    return () if condition is True else (read_here(named_in_loops("condition", lift(condition))),)
 
 
 # ---- branches

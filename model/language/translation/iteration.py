@@ -11,7 +11,7 @@ from model.language.terms.expressions import Expr, read_here
 from model.language.terms.indexing import bound_symbol
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
-from model.language.translation.conditions import Condition, both, named
+from model.language.translation.conditions import Condition, both, named_in_loops
 from model.language.translation.items import Item, Rank, numbered, one_by_one
 from model.language.translation.reading import Form, Plan, Scope, current, refuse
 from model.language.translation.values import Compound, Either, definite
@@ -96,7 +96,7 @@ def for_item(item: Item, *, may_write: bool = False, plan: Plan | None = None) -
 def assume(condition: Condition) -> bool:
     """Add ``condition`` to the path. Return False if it never holds."""
     if isinstance(condition, Expr):
-        current().recording.conditions.append(read_here(named("condition", condition)))
+        current().recording.conditions.append(read_here(named_in_loops("condition", condition)))
         return True
     return condition
 

@@ -233,7 +233,7 @@ def item(owner: Any, index: Any) -> Any:
     bounds = (index.start, index.stop, index.step) if type(index) is slice else index
     if is_symbolic(bounds) and (isinstance(owner, Mapping | list | range) or is_tuple(owner)):
         return value(adopted(owner).get_item(index))
-    if owner_of(type(owner)).is_users and hasattr(type(owner), "__getitem__"):
+    if owner_of(type(owner)).is_spec and hasattr(type(owner), "__getitem__"):
         return value(translated(type(owner).__getitem__)(owner, index))
     if isinstance(owner, collections.defaultdict) and index not in owner:
         check_is_certain()
@@ -309,7 +309,7 @@ class Target:
                 owner.set_item(index, new)
             elif owner_of(type(owner)) is Owner.MODEL:
                 owner[index] = definite(new)
-            elif owner_of(type(owner)).is_users and not _is_pythons_container(owner):
+            elif owner_of(type(owner)).is_spec and not _is_pythons_container(owner):
                 translated(type(owner).__setitem__)(owner, index, new)
             else:
                 check_is_certain()
@@ -371,7 +371,7 @@ def owner_for(owner: Any, name: str) -> Any:
         if all(hasattr(member, name) for member in members):
             return _with(name, _for_each_member(lift(owner), members, name))
     attribute = getattr(sort_of(owner) or type(owner), name, None)
-    if isinstance(attribute, FunctionType) and sort_of(owner) is not None and owner_of(attribute).is_users:
+    if isinstance(attribute, FunctionType) and sort_of(owner) is not None and owner_of(attribute).is_spec:
         return _with(name, MethodType(attribute, owner))
     if (
         isinstance(attribute, property)

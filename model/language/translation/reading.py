@@ -95,7 +95,8 @@ class Reading:
     cells: dict[int, tuple[object, Any]] = field(default_factory=dict)
     """By identity, each value that was read by an index, with its variable or constant."""
     depths: dict[int, tuple[object, int]] = field(default_factory=dict)
-    """By identity, the expressions whose depth is known."""
+    sizes: dict[int, tuple[object, int]] = field(default_factory=dict)
+    """By identity, the expressions whose depth or size is known."""
     passes: int = 0
     """How many passes have been unrolled."""
     is_finished: bool = False

@@ -14,10 +14,9 @@ Each new node has the position of the one that it replaces. Code that cannot be 
 """
 
 import ast
-import copy
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, Final
+from typing import Any, Final, cast
 
 RUNTIME: Final = "<runtime>"
 """A constant that stands for the module `runtime`, until `compiling` puts that in its place."""
@@ -60,6 +59,7 @@ _YIELD: Final = "'yield' cannot be translated; return a list or a generator expr
 _PATTERN: Final = "this pattern cannot be translated; use values, None, '|', tuples, names and '_', or an if statement"
 _WALRUS: Final = "a name that ':=' sets inside a comprehension cannot be used outside it; use a for statement"
 _SCOPES: Final = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda, ast.ClassDef)
+_YIELDS: Final = (ast.Yield, ast.YieldFrom)
 _COMPREHENSIONS: Final = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
 
 type Function = ast.FunctionDef | ast.Lambda
@@ -67,8 +67,19 @@ type Function = ast.FunctionDef | ast.Lambda
 
 def rewritten(function: Function) -> Function:
     """Return a translated copy of ``function``."""
-    result: Function = _Rewriter().visit(copy.deepcopy(function))
+    result: Function = _Rewriter().visit(copied(function))
     return result
+
+
+def copied[N](node: N) -> N:
+    """Return a copy of a tree. `copy.deepcopy` takes five times as long."""
+    if isinstance(node, list):
+        return cast(N, [copied(item) for item in node])
+    if not isinstance(node, ast.AST) or not node._fields:
+        return node
+    other = type(node).__new__(type(node))
+    vars(other).update(vars(node), **{name: copied(getattr(node, name)) for name in node._fields})
+    return other
 
 
 def _call(name: str, *arguments: Any) -> ast.Call:
@@ -112,14 +123,22 @@ def _function_of(names: Sequence[str], body: ast.expr) -> ast.Lambda:
 
 def _own_nodes(roots: Iterable[ast.AST], *hidden: type[ast.AST]) -> Iterator[ast.AST]:
     """Yield ``roots`` and the nodes inside them, but none inside another function or one of the kinds ``hidden``."""
-    for node in roots:
+    closed = (*_SCOPES, *hidden)
+    todo = list(roots)[::-1]
+    while todo:
+        node = todo.pop()
         yield node
-        if not isinstance(node, (*_SCOPES, *hidden)):
-            yield from _own_nodes(ast.iter_child_nodes(node), *hidden)
+        if not isinstance(node, closed):
+            todo += list(ast.iter_child_nodes(node))[::-1]
 
 
-def _has(roots: Iterable[ast.AST], *kinds: type[ast.AST]) -> bool:
-    return any(isinstance(node, kinds) for node in _own_nodes(roots))
+def _own_statements(roots: Iterable[ast.AST]) -> Iterator[ast.AST]:
+    """Like `_own_nodes`, but it does not search expressions, which are most of a tree."""
+    return _own_nodes(roots, ast.expr)
+
+
+def _has(roots: Iterable[ast.AST], *kinds: type[ast.stmt]) -> bool:
+    return any(isinstance(node, kinds) for node in _own_statements(roots))
 
 
 def _assigned_names(roots: Iterable[ast.AST]) -> tuple[str, ...]:
@@ -133,7 +152,7 @@ def _assigned_names(roots: Iterable[ast.AST]) -> tuple[str, ...]:
 
 def _may_act(function: ast.FunctionDef) -> bool:
     """Whether it has a write, or a call whose result it does not use."""
-    for node in _own_nodes(function.body):
+    for node in _own_nodes(function.body, ast.Return, ast.Call):
         match node:
             case ast.Subscript(ctx=ast.Store()) | ast.Attribute(ctx=ast.Store()) | ast.Expr(ast.Call()):
                 return True
@@ -151,15 +170,19 @@ def _start_of(node: Any) -> ast.AST:
     )
 
 
-def _place(node: ast.AST, model: ast.AST) -> None:
+def place(node: ast.AST, model: ast.AST) -> None:
     """Give ``node``, and the new nodes inside it, the position of ``model``."""
-    if not hasattr(node, "lineno"):
-        ast.copy_location(node, model)
-        if isinstance(node, ast.Attribute) and getattr(node.value, "value", None) == RUNTIME:
-            # Python gives a call of a method the line in which the method's name ends.
-            node.end_lineno, node.end_col_offset = node.lineno, node.col_offset
+    if hasattr(node, "lineno"):
+        return
+    position = vars(node)
+    for name in node._attributes:
+        position[name] = getattr(model, name)
+    if isinstance(node, ast.Attribute) and getattr(node.value, "value", None) == RUNTIME:
+        # Python gives a call of a method the line in which the method's name ends.
+        node.end_lineno, node.end_col_offset = node.lineno, node.col_offset
+    if not isinstance(node, ast.Constant | ast.Name):
         for child in ast.iter_child_nodes(node):
-            _place(child, model)
+            place(child, model)
 
 
 class _Rewriter(ast.NodeTransformer):
@@ -174,7 +197,7 @@ class _Rewriter(ast.NodeTransformer):
         result = [_do("refuse", _REFUSED[type(node)])] if type(node) in _REFUSED else super().visit(node)
         if hasattr(node, "lineno"):
             for new in result if isinstance(result, list) else [result]:
-                _place(new, node if isinstance(node, ast.expr) else _start_of(node))
+                place(new, node if isinstance(node, ast.expr) else _start_of(node))
         return result
 
     def _temporary(self) -> str:
@@ -185,26 +208,29 @@ class _Rewriter(ast.NodeTransformer):
     def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.AST:
         node.decorator_list = [self.visit(decorator) for decorator in node.decorator_list]
         self._defaults(node.args)
-        if _has(node.body, ast.Yield, ast.YieldFrom):
+        inside = list(ast.walk(node))
+        kinds = set(map(type, inside))  # most functions have none of the rare kinds, which spares the searches below
+        if not kinds.isdisjoint(_YIELDS) and any(isinstance(part, _YIELDS) for part in _own_nodes(node.body)):
             node.body = [_do("refuse", _YIELD)]
-            _place(node.body[0], _start_of(node))
+            place(node.body[0], _start_of(node))
             return node
         outer = self._variables, self._leaked
-        inside = list(ast.walk(node))
         written = (part.value for part in inside if isinstance(part, ast.Attribute) and part.attr == "next")
         self._variables = self._variables | {owner.id for owner in written if isinstance(owner, ast.Name)}
-        self._leaked = set(_leaking_assignments(node))
-        declarations = [part for part in _own_nodes(node.body) if isinstance(part, ast.Nonlocal)]
+        self._leaked = set(_leaking_assignments(node)) if ast.NamedExpr in kinds else set()
+        declarations = [part for part in _own_statements(node.body) if isinstance(part, ast.Nonlocal)]
         nonlocals = _nonlocal_names(declarations)
-        own = {*_assigned_names(node.body), *(part.arg for part in ast.walk(node.args) if isinstance(part, ast.arg))}
-        shared = (_nonlocal_names(inside) - nonlocals) & own
+        shared = _nonlocal_names(inside) - nonlocals
+        if shared:
+            parameters = (part.arg for part in ast.walk(node.args) if isinstance(part, ast.arg))
+            shared &= {*_assigned_names(node.body), *parameters}
         docstring = node.body[:1] if ast.get_docstring(node) is not None else []
         begin, end = (
             _do("begin_function", tuple(sorted(shared)), tuple(sorted(nonlocals)), _may_act(node)),
             ast.Return(_call("end_function")),
         )
-        _place(begin, _start_of((declarations or node.body)[0]))
-        _place(end, _start_of(node.body[-1]))
+        place(begin, _start_of((declarations or node.body)[0]))
+        place(end, _start_of(node.body[-1]))
         node.body = [*docstring, *declarations, begin, *self._block(node.body[len(docstring) :]), end]
         self._variables, self._leaked = outer
         return node
@@ -233,7 +259,7 @@ class _Rewriter(ast.NodeTransformer):
             new = new if isinstance(new, list) else [new]
             if may_have_left:
                 new = [ast.If(_call("is_alive"), new)]
-                _place(new[0], _start_of(statement))
+                place(new[0], _start_of(statement))
             block += new
             may_have_left |= may_leave
         return block
@@ -250,10 +276,10 @@ class _Rewriter(ast.NodeTransformer):
     def visit_For(self, node: ast.For) -> list[ast.stmt]:
         name = node.target.id if isinstance(node.target, ast.Name) else "element"
         assigned = _assigned_names([node.target, *node.body])
-        may_break = any(isinstance(part, ast.Break) for part in _own_nodes(node.body))
+        may_break = _has(node.body, ast.Break)
         has_other_way_out = _has([node], ast.Return) or _has(node.orelse, ast.Break, ast.Continue)
         passes = _call("passes", self.visit(node.iter), name, assigned, may_break)
-        _place(passes, node.iter)
+        place(passes, node.iter)
         value = self._temporary()
         body = [*self._assignment(node.target, ast.Name(value)), *self._block(node.body)]
         return [
@@ -320,12 +346,12 @@ class _Rewriter(ast.NodeTransformer):
             tests = [self._pattern(case.pattern, ast.Name(subject)), *([self._test(case.guard)] if case.guard else [])]
             statements = _branches(_conjunction(tests), self._block(case.body), statements)
             for statement in statements:
-                _place(statement, _start_of(case.pattern))
+                place(statement, _start_of(case.pattern))
         return [ast.Assign([ast.Name(subject, ast.Store())], self.visit(node.subject)), *statements]
 
     def _pattern(self, pattern: ast.pattern, subject: ast.expr) -> ast.expr:
         """Return the test of whether ``subject`` matches. It also assigns the pattern's names."""
-        subject = copy.deepcopy(subject)
+        subject = copied(subject)
         match pattern:
             case ast.MatchValue(value):
                 return _call("compare", subject, "==", self.visit(value))
@@ -351,7 +377,7 @@ class _Rewriter(ast.NodeTransformer):
     def _test(self, node: ast.expr) -> ast.expr:
         """Rewrite an expression of which only the truth matters."""
         test = self._logic(node, self._test) if isinstance(node, ast.BoolOp) else _call("is_true", self.visit(node))
-        _place(test, node)
+        place(test, node)
         return test
 
     def _logic(self, node: ast.BoolOp, operand: Any) -> ast.expr:

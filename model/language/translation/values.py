@@ -26,6 +26,7 @@ from model.language.translation.conditions import (
     exists,
     mentions,
     named,
+    named_in_loops,
     negation,
     with_symbols,
 )
@@ -276,7 +277,7 @@ def with_name(name: str, value: Any) -> Any:
         return Either(named(f"has_{name}", value.condition), with_name(name, value.first), value.second)
     if type(value) is tuple and any(isinstance(part, NoPythonValue) for part in value):
         return tuple(with_name(name, part) for part in value)
-    return named(name, value)
+    return named_in_loops(name, value)
 
 
 def expressions_in(value: Any) -> Iterator[Expr]:

@@ -13,6 +13,7 @@ import gangproof
 from gangproof import Outcome
 from gangproof.runtime import owners as _owners
 from model.language import SpecError
+from model.language.storage.digest import digest
 from specs.registry import SHIPPED, mutants
 from tests.helpers.specs import derived
 
@@ -425,8 +426,11 @@ def test_the_checksums_of_the_bundled_specs_are_current() -> None:
 
 @pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("spec", SHIPPED)
-def test_the_bundled_specs_pass_the_checks_that_a_run_skips(spec: str, as_if_edited: None) -> None:
-    assert gangproof.machine(spec).actions
+def test_the_bundled_specs_pass_the_checks_that_a_run_skips(spec: str, request: pytest.FixtureRequest) -> None:
+    """Only those checks notice an ``is`` on the state, and have its body translated."""
+    as_shipped = digest(gangproof.machine(spec))
+    request.getfixturevalue("as_if_edited")
+    assert digest(gangproof.machine(spec)) == as_shipped
 
 
 @pytest.mark.slow

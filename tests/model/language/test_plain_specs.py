@@ -101,8 +101,8 @@ def test_a_variation_may_be_plain_python():
 
 
 def test_the_replacement_of_a_helper_may_pass_arguments_to_the_old_one():
-    never = Variation(cycle()).replace_helper("fits", lambda old, j, chosen: old(j, chosen) and chosen)
-    assert explore(never).coverage.distinct_states == 1
+    alone = Variation(cycle()).replace_helper("fits", lambda old, j, chosen: old(j, chosen) and old(j, [*Job]))
+    assert explore(alone).coverage.distinct_states == 1
 
 
 def test_a_write_that_later_statements_read_cannot_be_dropped_alone():
