@@ -19,7 +19,7 @@ TUTORIAL = (ROOT / "docs" / "specs" / "writing-a-spec.md").read_text(encoding="u
 def spec_with(property_: str, folder: Path) -> Path:
     """The tutorial's spec with one more property, in a file."""
     (text,) = [b.text for b in blocks(TUTORIAL) if isinstance(b, File) and b.name == "my_spec.py"][:1]
-    text = text.replace("import Expr,", "import each, weak, Expr,")
+    text = text.replace("from model.language import ", "from model.language import each, weak, ")
     head, end = text.rsplit("    return m\n", 1)
     path = folder / "my_spec.py"
     path.write_text(f"{head}{property_}\n    return m\n{end}", encoding="utf-8")

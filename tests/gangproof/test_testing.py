@@ -121,10 +121,11 @@ def test_code_that_does_not(toy: str) -> None:
 def test_selecting_a_property_selects_its_parts() -> None:
     machine = gang(apps=1)
     state = machine.variables[0]
+    (app,) = state.sorts
 
     @machine.step(part_of="no_partial_gang_runs")
     def nothing_changes():
-        return all_(after(state[a]) == state[a] for a in state.sorts[0])
+        return all_(after(state[a]) == state[a] for a in app)
 
     with pytest.raises(AssertionError, match="nothing_changes violated"):
         assert_holds(machine, only=["no_partial_gang_runs"])

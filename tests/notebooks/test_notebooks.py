@@ -49,7 +49,7 @@ PROMISED = {
     ],
     "volcano_eviction_loop": [
         "reclaim_stops.*1,221 of 13,608.*heals reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",
-        "1221 +1221.*1304 +0.*no limit +no limit.*2 +2.*121 +2806",
+        "1221 +1221.*1304 +0.*3 +3.*2282 +5152.*0 +0.*121 +2806",
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
     "volcano_gang_eviction": [
