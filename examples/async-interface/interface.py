@@ -4,11 +4,9 @@ Kubernetes schedulers that keep a core of their own (YuniKorn, for one) have two
 between them. Each half is right by itself; what holds of both depends on how messages arrive.
 """
 
-from __future__ import annotations
-
 import enum
 
-from model.language import Expr, Machine, Order, Sort, all_, any_, implies, record, require, when
+from model.language import Machine, Order, Sort, record, require
 
 
 class App(Sort):
@@ -53,7 +51,7 @@ def interface(
     m.clock(timeout)
 
     @m.action
-    def submit(a: App) -> None:
+    def submit(a: App):
         """The shim asks for the gang of a, and starts its timeout."""
         require(phase[a] == Phase.NEW)
         phase[a] = Phase.WAITING
@@ -61,77 +59,71 @@ def interface(
         timeout.start(a)
 
     @m.action
-    def give_up(a: App) -> None:
+    def give_up(a: App):
         """The timeout expires."""
         timeout.expire(a)
         phase[a] = Phase.GONE
         to_core.send(kind=Kind.RELEASE, app=a)
 
     @m.action
-    def finish(a: App) -> None:
+    def finish(a: App):
         """The application is done."""
         require(phase[a] == Phase.RUNNING)
         phase[a] = Phase.GONE
         to_core.send(kind=Kind.RELEASE, app=a)
 
     @m.action
-    def on_ask(a: App) -> None:
+    def on_ask(a: App):
         """The core receives the ask."""
         to_core.receive(kind=Kind.ASK, app=a)
         asked.add(a)
 
     @m.action
-    def on_release(a: App) -> None:
+    def on_release(a: App):
         """The core releases the gang of a, and removes its ask."""
         to_core.receive(kind=Kind.RELEASE, app=a)
         asked.discard(a)
         held.discard(a)
 
     @m.action
-    def allocate(a: App) -> None:
+    def allocate(a: App):
         """The core reserves the whole gang, and notifies the shim."""
-        require(asked.contains(a), held.size() < quota)
+        require(a in asked, len(held) < quota)
         asked.discard(a)
         held.add(a)
         to_shim.send(app=a)
 
     @m.action
-    def on_allocated(a: App) -> None:
+    def on_allocated(a: App):
         """The shim starts the application, unless it has given up."""
         to_shim.receive(app=a)
-        with when(phase[a] == Phase.WAITING):
+        if phase[a] == Phase.WAITING:
             phase[a] = Phase.RUNNING
             timeout.stop(a)
 
     @m.always
-    def quota_never_exceeded() -> Expr:
+    def quota_never_exceeded():
         """The reserved gangs fit the quota."""
-        return held.size() <= quota
+        return len(held) <= quota
 
     @m.always
-    def nothing_is_left_behind() -> Expr:
+    def nothing_is_left_behind():
         """The core keeps nothing for an application that is gone, once its messages are delivered."""
-        return all_(
-            implies(
-                (phase[a] == Phase.GONE) & ~to_core.has(app=a),
-                ~asked.contains(a) & ~held.contains(a),
-            )
-            for a in App
-        )
+        return all(a not in asked and a not in held for a in App if phase[a] == Phase.GONE and not to_core.has(app=a))
 
     @m.always
-    def nobody_asks_twice() -> Expr:
+    def nobody_asks_twice():
         """A reserved gang has no pending ask."""
-        return (asked & held).is_empty()
+        return not any(a in asked and a in held for a in App)
 
     @m.sometimes
-    def one_runs_while_another_waits() -> Expr:
+    def one_runs_while_another_waits():
         """One application runs while another waits."""
-        return any_(phase[a] == Phase.RUNNING for a in App) & any_(phase[a] == Phase.WAITING for a in App)
+        return any(phase[a] == Phase.RUNNING for a in App) and any(phase[a] == Phase.WAITING for a in App)
 
     @m.terminal
-    def all_gone() -> Expr:
+    def all_gone():
         """Every application is gone, and every message is delivered."""
-        return all_(phase[a] == Phase.GONE for a in App) & to_core.is_empty() & to_shim.is_empty()
+        return all(phase[a] == Phase.GONE for a in App) and to_core.is_empty() and to_shim.is_empty()
 
     return m

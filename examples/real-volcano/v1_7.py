@@ -22,6 +22,6 @@ def spec(
     new = Variation(capped_at_deserved(shipped))
     if preempt:
         # Only a job below its minMember preempts, so preemption no longer evens out the shares.
-        new.replace_helper("may_try", lambda q, n, j, old: old(q, n, j) & ~new.state.is_ready(q, n, j))
+        new.replace_helper("may_try", lambda q, n, j, old: old(q, n, j) and not new.state.is_ready(q, n, j))
         new.remove("sessions_even_out_shares")
     return new
