@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UnknownKeyError
 from model.explain.quoting import body_lines, is_quoted, quoted_helpers
 from model.language import Machine, VariableBase
@@ -32,7 +33,7 @@ class Listing:
     spec: str
     parameters: Mapping[str, Any]
     parts: tuple[Part, ...]
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     about: str = field(default="", kw_only=True, repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
 

@@ -6,6 +6,8 @@ state, and we compare: either it is blocked there, or some cells get other value
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from model.explain.blocked import obstacle_lines, stopped
 from model.explain.naming import Naming
 from model.explain.notes import few_changes, section
@@ -35,7 +37,8 @@ class Original:
             return ()
         if not self._semantics.is_enabled(instance, state):
             call = stopped(instance, Reasoner(self._semantics, self._naming, state, is_thorough=True))
-            return section("without the change, it would be blocked by", obstacle_lines(call))
+            heading, *obstacles = section("without the change, it would be blocked by", obstacle_lines(call))
+            return replace(heading, is_about_original=True), *obstacles
         after = self._semantics.fire(instance, state)
         if isinstance(after, Fault) or step.fault is not None:
             return ()
@@ -44,7 +47,7 @@ class Original:
             for cell, value in named_state(self._semantics.machine, after).items()
             if step.state.get(cell, value) != value
         ]
-        return (Reason(0, f"without the change, {few_changes(others)}"),) if others else ()
+        return (Reason(0, f"without the change, {few_changes(others)}", is_about_original=True),) if others else ()
 
     def _like(self, state: State) -> State | None:
         """Return the state with the same values. None if a cell is missing, or a value means something else."""

@@ -14,4 +14,3 @@ class MachineCode(enum.StrEnum):
     """A cell has changed an earlier machine, and has not run since."""
     UNUSED_REPLACEMENT = enum.auto()
     """The replacement of a helper changes no action or property."""
-    OTHER = enum.auto()

@@ -16,7 +16,7 @@ wants those that a *decision* stops, which is a comparison of amounts or ranks s
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from model.explain.blocked import Blocked, Elements, blocked_lines, is_about_others
@@ -56,7 +56,7 @@ def missed_goal(narrator: Narrator, claim: Property, start: int) -> Ending:
         heading = f"{run.naming.text(claim.trigger, values)} is true {place_of(since)}, but from then on {heading}"
     facts = run.reasoner(run.last).facts(claim.condition, values)
     cases = [violation.values for violation in violations]
-    evidence = narrator.evidence(claim, f"{heading}. At the end", facts, cases)
+    evidence = replace(narrator.evidence(claim, f"{heading}. At the end", facts, cases), summary=heading)
 
     blamed = {(symbol.domain, values[symbol.uid]) for symbol in claim.parameters} or elements_of(facts)
     calls = _blocked_toward_goal(narrator, claim, start, blamed)

@@ -47,11 +47,6 @@ class OutOfDate(Diagnostic):
         return str(self.details["advice"])
 
 
-def Note(text: str) -> Diagnostic:
-    """A warning that changes no verdict, and has no code of its own."""
-    return Diagnostic.note(MachineCode.OTHER, text)
-
-
 def first_out_of_date(warnings: Iterable[str]) -> OutOfDate | None:
     """Return the one of a machine's or a result's ``warnings`` that says which cell to run."""
     return next((warning for warning in warnings if isinstance(warning, OutOfDate)), None)
