@@ -6,9 +6,11 @@ a compiler message, ``FILE:LINE:COLUMN: FIELD: CAUSE``, so that editors can jump
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UserError
 
 
@@ -19,7 +21,7 @@ class InputError(UserError):
     option. If ``expected`` is empty, ``found`` is the whole message.
     """
 
-    warnings: tuple[InputWarning, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     """The warnings that were collected before the error."""
     message: str = ""
     """If set, it is shown instead of "found X, expected Y"."""
@@ -51,18 +53,48 @@ class InputError(UserError):
         return ": ".join([*filter(None, head), one_line(self.cause)])
 
 
-@dataclass(frozen=True, slots=True)
-class InputWarning:
-    """A warning that part of the input was dropped, or that something was assumed."""
+class InputCode(enum.StrEnum):
+    """The kind of a warning about a cluster, a table or a trace. The values are part of the JSON output."""
 
-    text: str
-    file: str = ""
+    SKIPPED_OR_ASSUMED = "skipped_or_assumed"
+    """A part of the input was left out, or a default stands in for a missing one."""
+    CAVEAT = "caveat"
+    """Something is not modelled. A caveat of the result has the same text."""
+    CLUSTER_FAULT = "cluster_fault"
+    """The cluster itself is wrong, as with a reference to a missing object."""
+    LIKELY_MISTAKE = "likely_input_mistake"
+    """The name or unit of a resource, or the order of the gangs, is probably not what the user meant."""
+    MISFIT = "misfit"
+    """Some jobs do not suit the cluster or the policy."""
+    UNUSED_OPTION = "unused_option"
+    """An option has no effect on this input."""
+
+
+@dataclass(frozen=True, slots=True)
+class InputPlace:
+    """A file as the user gave it, a line if it is known, and the path of a field. Each may be missing."""
+
+    file: str
     line: int | None = None
     where: str = ""
 
     def __str__(self) -> str:
-        head = [_place(self.file, self.line, None), one_line(self.where)]
-        return ": ".join([*filter(None, head), one_line(self.text)])
+        return ": ".join(filter(None, (_place(self.file, self.line, None), one_line(self.where))))
+
+
+def input_warning(
+    text: str,
+    file: str = "",
+    line: int | None = None,
+    where: str = "",
+    *,
+    code: InputCode = InputCode.SKIPPED_OR_ASSUMED,
+    is_doubt: bool = False,
+    **details: object,
+) -> Diagnostic:
+    """Return a warning on one line. It changes no answer by itself: what is in doubt follows from the caveats."""
+    place = InputPlace(file, line, where) if file or where else None
+    return Diagnostic(code, one_line(text), place=place, is_doubt=is_doubt, **details)
 
 
 def _place(file: str, line: int | None, column: int | None) -> str:

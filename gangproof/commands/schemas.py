@@ -20,11 +20,13 @@ from gangproof.designs.json import trace_answer
 from gangproof.output.answer import Answer, Json
 from gangproof.output.json_views import At, Key, View, Writer
 from gangproof.placements.launches.api import LaunchComparison
+from gangproof.runtime.diagnostic import Diagnostic
 from model.results.trace import Trace
 from reference.cluster import Effect, Resources
 
 FOLDER: Final = Path(__file__).parents[1] / "schemas"
 _CUSTOM: Final[dict[type, dict[str, Any]]] = {
+    Diagnostic: {"type": "string"},
     Fraction: {"type": "number"},
     Resources: {"type": "object", "additionalProperties": {"type": "integer"}},
 }

@@ -8,10 +8,10 @@ from typing import Final
 
 from gangproof.analysis.profiles.registry import release_of
 from gangproof.analysis.profiles.releases import Release
-from gangproof.inputs.built_cluster import name_warnings
 from gangproof.output.answer import Answer
+from gangproof.runtime.diagnostic import Diagnostic, with_code
 from reference.cluster import Cluster
-from reference.manifests.native.order import order_warnings
+from reference.errors import InputCode
 
 DESIGN_POLICY: Final = "yunikorn"
 DESIGN: Final = "design of 2020/21"
@@ -44,9 +44,9 @@ class AboutCluster(Answer):
         return self.snapshot.has_unapplied_manifests
 
     @property
-    def slips(self) -> list[str]:
-        """The likely mistakes in the names of resources and the order of gangs."""
-        return [*name_warnings(self.snapshot), *order_warnings(self.snapshot)]
+    def likely_mistakes(self) -> list[Diagnostic]:
+        """The warnings about the names of resources and the order of gangs, which may explain the answer."""
+        return with_code(getattr(self, "warnings", ()), InputCode.LIKELY_MISTAKE)
 
     @property
     def policy_names(self) -> Sequence[str]:

@@ -14,7 +14,6 @@ from gangproof.inputs.kinds import Nodes, Table, cluster_in, parts_of
 from gangproof.inputs.loading import Input, JobTable, Loaded, paths_of, pieces_of, reading
 from gangproof.inputs.objects import name_of_cluster
 from gangproof.runtime.errors import UsageError
-from reference.errors import InputWarning
 from reference.parsing.memory import collector_paused
 from reference.parsing.tables import TableText
 
@@ -145,7 +144,7 @@ def _assembled(loaded: Loaded, table: NodeTable, jobs: TableText, columns: Mappi
         read = assemble(loaded.cluster, table, jobs, columns)
     return JobTable(
         read.cluster,
-        warnings=(*map(InputWarning, loaded.warnings), *read.warnings),
+        warnings=(*loaded.warnings, *read.warnings),
         other_systems=loaded.other_systems,
         jobs=read.waiting,
         is_slurm=read.is_slurm,

@@ -15,9 +15,10 @@ from gangproof.inputs.built_cluster import missing_names, name_warnings, normali
 from gangproof.inputs.in_memory import Table, rows_of
 from gangproof.inputs.objects import name_of_cluster, name_of_objects
 from gangproof.runtime.arguments import StrPath, check_choice
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster
-from reference.errors import InputError
+from reference.errors import InputCode, InputError, input_warning
 from reference.framework import PolicyLike, get_policy, policy_names
 from reference.framework.registry import is_external, unknown_policy
 from reference.manifests import LoadResult, System
@@ -116,13 +117,13 @@ class Loaded:
     """A cluster, and the warnings from reading it."""
 
     cluster: Cluster
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     other_systems: tuple[System, ...] = ()
 
-    def warnings_with(self, caveats: Iterable[Caveat]) -> tuple[str, ...]:
+    def warnings_with(self, caveats: Iterable[Caveat]) -> tuple[Diagnostic, ...]:
         """Return the warnings, and the caveats that an engine added to those of the input."""
         known = set(self.cluster.caveats)
-        return (*self.warnings, *dict.fromkeys(each.text for each in caveats if each not in known))
+        return (*self.warnings, *dict.fromkeys(caveat.as_warning() for caveat in caveats if caveat not in known))
 
 
 @contextmanager
@@ -165,7 +166,9 @@ def reading(
             own += order_warnings(cluster)
     try:
         other_systems = () if isinstance(source, Cluster) else source.other_systems
-        yield Loaded(cluster, (*map(str, warnings), *own, *missing.values()), other_systems)
+        mistakes = (input_warning(text, code=InputCode.LIKELY_MISTAKE) for text in own)
+        faults = (input_warning(text, code=InputCode.CLUSTER_FAULT) for text in missing.values())
+        yield Loaded(cluster, (*warnings, *mistakes, *faults), other_systems)
     except KeyError as error:  # some schedulers only reject such a gang, so the cluster cannot be refused in advance
         for name in missing.keys() & error.args:
             raise InputError(missing[name], "") from None

@@ -112,7 +112,7 @@ class Setups:
         else:
             found = load(replacement=replacement)
             cluster = found.cluster
-            warnings = tuple(map(str, found.warnings))
+            warnings = found.warnings
         # The settings of other schedulers are not meant for this policy, but its own queues may still be unread.
         is_unread = system in self._loaded.other_systems and cluster.system != system.value
         return Loaded(cluster, warnings, (system,) if is_unread else ())

@@ -17,13 +17,14 @@ from gangproof.inputs.objects import name_of_objects
 from gangproof.inputs.planned_nodes import with_planned_nodes
 from gangproof.inputs.setups import Setups
 from gangproof.runtime.arguments import StrPath
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from reference.cluster import Caveat, Cluster
 from reference.cluster.omissions import Omission
 from reference.cluster_tables.node_table import NodeTable
 from reference.cluster_tables.running import with_occupied
 from reference.cluster_tables.table_doubts import doubts_about_tables
-from reference.errors import InputError, InputWarning, sample
+from reference.errors import InputError, input_warning, sample
 from reference.manifests import System
 from reference.manifests.native.read import MARK
 from reference.parsing.files import find_files
@@ -51,7 +52,7 @@ class SimulationInput:
     cluster: Cluster
     trace: Workload | None
     given: SettingsFile
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     skipped_rows: int = 0
     other_systems: tuple[System, ...] = ()
 
@@ -133,7 +134,7 @@ def read_inputs(
         of_tables = list(doubts_about_tables(of_nodes, of_jobs, found.workload))
         if has_nodes and not given.settings.autoscaler:
             found = without_other_resources(found, cluster, file, of_tables)
-        warnings = (*own.warnings, *map(str, found.warnings), *dict.fromkeys(caveat.text for caveat in of_tables))
+        warnings = (*own.warnings, *found.warnings, *dict.fromkeys(caveat.as_warning() for caveat in of_tables))
         if not given.settings.autoscaler and not found.workload.node_changes:
             warnings += tuple(size_warnings(cluster, found.workload))
         of_trace = _about_all_jobs([*found.caveats, *of_tables])
@@ -197,8 +198,9 @@ def _machine(table: NodeTable | None, file: str, text: str) -> Loaded:
         if table.owners:
             text = f"we place no job on {sample(list(table.owners), 3)}, which only one user or group may use now"
             caveats.append(Caveat("exclusive nodes", text, is_about_input=True))
-        return Loaded(replace(cluster, caveats=tuple(caveats)), tuple(map(str, notes)))
+        warnings = tuple(note.as_warning() if isinstance(note, Omission) else note for note in notes)
+        return Loaded(replace(cluster, caveats=tuple(caveats)), warnings)
     if (processors := processors_of(text)) is None:
         raise UsageError(f"{file or 'the trace'} does not state its machine; give a cluster, or `nodes` {EXAMPLE}")
-    note = InputWarning(f"using the header's {processors:,} processors as one node", file)
-    return Loaded(cluster_of([f"1:cpu={processors}"]), (str(note),))
+    note = input_warning(f"using the header's {processors:,} processors as one node", file)
+    return Loaded(cluster_of([f"1:cpu={processors}"]), (note,))

@@ -15,7 +15,7 @@ A result may also have ``warnings``. A command sends them to standard error, but
 stream. So the functions after the class put everything into one document, in this order:
 
 1. The *alarm*, if there is one: "INVALID: a placement below breaks a rule".
-2. The *slips*: warnings about likely mistakes in the input, which may explain the answer.
+2. The warnings about likely mistakes in the input, which may explain the answer.
 3. The result's own document.
 4. Every other warning that the text so far does not state.
 """
@@ -28,7 +28,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from gangproof.output.document import Block, Headline, Lines, Medium, edited
 from gangproof.output.json_views import plain
-from gangproof.output.notices import alarm_of, slips_of, unsaid
+from gangproof.output.notices import alarm_of, likely_mistakes_of, unsaid
 from gangproof.output.owners import owner_names
 from gangproof.output.short_repr import short_repr
 from gangproof.output.text import to_text
@@ -120,12 +120,12 @@ def without_notices(result: Answer, **options: Any) -> list[Block]:
 
 
 def with_notices(result: Answer, **options: Any) -> list[Block]:
-    """Return all four parts: the alarm, the slips, the document, and the other warnings."""
+    """Return all four parts: the alarm, the likely mistakes, the document, and the other warnings."""
     blocks = without_notices(result, **options)
-    slips = slips_of(result)
-    if slips:
+    mistakes = likely_mistakes_of(result)
+    if mistakes:
         after_alarm = 1 if alarm_of(result) else 0
-        blocks.insert(after_alarm, _warnings(slips))
+        blocks.insert(after_alarm, _warnings(mistakes))
     text_so_far = to_text(blocks)
     other_warnings = _warnings(unsaid(result, text_so_far))
     return [*blocks, *_with_owners(result, [other_warnings])]

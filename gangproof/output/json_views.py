@@ -11,6 +11,8 @@ from operator import attrgetter
 from types import EllipsisType
 from typing import Any, Final
 
+from gangproof.runtime.diagnostic import diagnostics_json
+
 type Writer = Callable[[Any], Any]
 """A `View`, or a function with an annotated return type."""
 _SCALARS: Final = frozenset({str, int, float, bool, type(None)})
@@ -101,6 +103,9 @@ def texts(items: Iterable[object]) -> list[str]:
     return list(map(str, items))
 
 
+DIAGNOSTICS: Final = Key("diagnostics", "The warnings, each with its code and place.", At("warnings", diagnostics_json))
+
+
 def plain(value: object) -> Any:
     """Convert dataclasses, enums and containers. Fractions are rounded to six digits: they decide nothing here."""
     if type(value) in _SCALARS:
@@ -114,6 +119,8 @@ def plain(value: object) -> Any:
             key if type(key) is str else plain(key): item if type(item) in _SCALARS else plain(item)
             for key, item in value.items()
         }
+    if isinstance(value, str):
+        return str(value)
     if isinstance(value, int):
         return int(value)
     if isinstance(value, Rational):

@@ -28,11 +28,9 @@ def warnings_of(result: object) -> list[str]:
     return list(dict.fromkeys(map(str, getattr(result, "warnings", ()))))
 
 
-def slips_of(result: object) -> list[str]:
-    """Return the warnings about a resource or the order of gangs. They come before the answer, and may explain it."""
-    warnings = warnings_of(result)
-    slips = tuple(getattr(result, "slips", ())) if warnings else ()
-    return [warning for warning in warnings if warning.endswith(slips)]
+def likely_mistakes_of(result: object) -> list[str]:
+    """Return the warnings that come before the answer, because they may explain it."""
+    return list(dict.fromkeys(map(str, getattr(result, "likely_mistakes", ()))))
 
 
 def faults_of(result: object) -> list[tuple[str, str]]:
@@ -46,14 +44,10 @@ def faults_of(result: object) -> list[tuple[str, str]]:
 
 
 def other_warnings(result: object) -> list[str]:
-    """Return the warnings that are not also caveats. A warning may put a location before the caveat's text."""
-    texts = {caveat.text for caveat in getattr(result, "caveats", ())}
-
-    def is_caveat(warning: str) -> bool:
-        parts = warning.split(": ")
-        return any(": ".join(parts[start:]) in texts for start in range(len(parts)))
-
-    return [warning for warning in warnings_of(result) if not is_caveat(warning)]
+    """Return the warnings that are not also caveats. The text of a caveat may or may not have the place."""
+    caveats = {caveat.text for caveat in getattr(result, "caveats", ())}
+    warnings = dict.fromkeys(getattr(result, "warnings", ()))
+    return [str(warning) for warning in warnings if caveats.isdisjoint((warning, getattr(warning, "message", warning)))]
 
 
 def unsaid(result: object, text: str) -> list[str]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TypedDict
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.output.json_views import At, Key, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, Key, View, each
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stranded
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
@@ -229,6 +229,7 @@ _REVIEW = View(
     "subject.title subject.system subject.release advisories placed.gap",
     At("placed", Placed.idle_json),
     "placed.dropped placed.refusals cautions subject.warnings samples loops",
+    Key(DIAGNOSTICS.name, DIAGNOSTICS.description, At("subject", DIAGNOSTICS)),
     Key(VALIDATION_KEY.name, VALIDATION_KEY.description, "subject.has_unapplied_manifests"),
     At(_snapshot, SNAPSHOT),
     checks=each("checks", _CHECK),

@@ -16,6 +16,7 @@ from gangproof.review.checks import Check
 from gangproof.review.difference import Changes
 from gangproof.review.draws.results import Draws
 from gangproof.review.json import REVIEW
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat
 
 
@@ -99,9 +100,9 @@ class Reviewed(Answer):
         return (self.changes.before, self.review) if self.changes else (self.review,)
 
     @property
-    def warnings(self) -> tuple[str, ...]:
+    def warnings(self) -> tuple[Diagnostic, ...]:
         """Those from reading each input."""
-        return tuple(dict.fromkeys(str(warning) for review in self.reviews for warning in review.subject.warnings))
+        return tuple(dict.fromkeys(warning for review in self.reviews for warning in review.subject.warnings))
 
     @property
     def caveats(self) -> tuple[Caveat, ...]:

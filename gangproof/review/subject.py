@@ -11,6 +11,7 @@ from gangproof.analysis.profiles.registry import release_of
 from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.loading import is_ray_input
 from gangproof.review.lint.rules import Finding, cluster_findings, ray_findings
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster, Effect, GangState
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load
@@ -32,7 +33,7 @@ class Subject:
     title: str
     system: System = System.YUNIKORN
     inputs: tuple[str, ...] = ()
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     findings: tuple[Finding, ...] = ()
     kuberay: bool = False
     files: tuple[str, ...] = ()
@@ -118,7 +119,7 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     if not result.cluster.nodes:
         advice = "add the output of `kubectl get nodes -o yaml`, or describe them, as in --nodes 16:gpu=8"
         raise _NoNodes(f"the input has no Node: {advice}", "", paths[0])
-    warnings, findings = tuple(map(str, result.warnings)), cluster_findings(result, paths[0])
+    warnings, findings = result.warnings, cluster_findings(result, paths[0])
     places = _GangPlaces(result)
     return Subject(
         result.cluster, title, system, tuple(paths), warnings, findings, files=result.sources, gang_places=places
@@ -128,16 +129,14 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
 def subject_of(source: Source) -> Subject:
     """Return the subject of an input that is read already."""
     notices, paths = source.collection.notices, [str(each) for each in source.paths]
-    result = LoadResult(
-        source.cluster, notices.result(), (), notices.places(), source.system, notices.result(findings_only=True)
-    )
+    result = LoadResult(source.cluster, notices.result(), (), notices.places(), source.system)
     title, findings = ", ".join(each.name for each in source.paths), cluster_findings(result, paths[0])
     return Subject(
         source.cluster,
         title,
         source.system or System.YUNIKORN,
         tuple(paths),
-        tuple(map(str, result.warnings)),
+        result.warnings,
         findings,
     )
 
@@ -189,7 +188,7 @@ def _ray(paths: Sequence[str], title: str) -> Subject:
 
     request, loaded = load_request(paths)
     nodes, notices = loaded.cluster, loaded.warnings
-    warnings, findings = tuple(map(str, notices)), tuple(ray_findings(nodes)) if nodes else ()
+    warnings, findings = notices, tuple(ray_findings(nodes)) if nodes else ()
     spec = nodes.source.get("spec") if nodes else None
     autoscales = nodes is None or nodes.autoscales
     files = tuple(str(path) for path, _ in find_files(paths, with_output=True))

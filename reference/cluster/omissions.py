@@ -14,11 +14,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster.cluster import Cluster
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Node
 from reference.cluster.reasons import Caveat, CaveatCode, Effect
 from reference.cluster.resources import Resources, total
+from reference.errors import InputCode, input_warning
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +42,10 @@ class Omission:
 
     def __str__(self) -> str:
         return self.text
+
+    def as_warning(self) -> Diagnostic:
+        """Return the warning that goes with its caveats."""
+        return input_warning(self.text, code=InputCode.CAVEAT, is_doubt=True)
 
 
 def caveats_of(omissions: Sequence[Omission], cluster: Cluster) -> Iterator[Caveat]:

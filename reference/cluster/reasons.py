@@ -9,7 +9,8 @@ from typing import Final
 
 from yaml.representer import Representer, SafeRepresenter
 
-from reference.errors import one_line
+from gangproof.runtime.diagnostic import Diagnostic
+from reference.errors import InputCode, input_warning, one_line
 
 
 class ReasonCode(enum.Enum):
@@ -86,9 +87,10 @@ class Reason(str):
 MAY_EXIST: Final = "may_exist"
 """A detail of the hold for a missing object: the input lacks it, but is not known to list all objects of its kind."""
 
-# PyYAML goes by the exact type. Users write ``Placement.pending`` as the plain text that its annotation promises.
+# PyYAML goes by the exact type. Users write ``Placement.pending`` and ``warnings`` as plain text.
 for _representer in (SafeRepresenter, Representer):
-    _representer.add_representer(Reason, lambda dumper, reason: dumper.represent_str(str(reason)))
+    for _kind in (Reason, Diagnostic):
+        _representer.add_representer(_kind, lambda dumper, text: dumper.represent_str(str(text)))
 
 
 class Effect(enum.IntFlag):
@@ -227,6 +229,10 @@ class Caveat:
     def of(cls, code: CaveatCode, text: str, gang: str = "", *, effects: Effect = Effect.BLOCKS) -> Caveat:
         """Return a caveat with this code."""
         return cls(code.value, text, gang, effects=effects)
+
+    def as_warning(self, file: str = "") -> Diagnostic:
+        """Return the warning that goes with the caveat."""
+        return input_warning(self.text, file, code=InputCode.CAVEAT, is_doubt=bool(self.effects))
 
     @property
     def code(self) -> CaveatCode:

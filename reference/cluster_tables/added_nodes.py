@@ -13,7 +13,7 @@ from reference.cluster import Node
 from reference.cluster.amounts import resource_name, show
 from reference.cluster_tables.node_table import NodeTable
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL
-from reference.errors import InputError, InputWarning, series
+from reference.errors import InputError, input_warning, series
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests.quantity import is_gpu
 from reference.simulation.traces.machine import node_with
@@ -43,7 +43,7 @@ def with_added(table: NodeTable, nodes: Sequence[Node]) -> NodeTable:
         raise InputError(f"an added node is named {min(taken)!r}; rename that of the table", "", table.file)
     notes = table.notes
     if assumed:
-        notes += (InputWarning(f"the added nodes are assumed to have {series(sorted(assumed), 6)}", table.file),)
+        notes += (input_warning(f"the added nodes are assumed to have {series(sorted(assumed), 6)}", table.file),)
     return replace(table, nodes=(*table.nodes, *added), added=names, notes=notes)
 
 

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Application, Caveat, Cluster, Effect
 from reference.cluster.distinct_nodes import HOSTNAME
 from reference.cluster.gang import NOBODY
@@ -20,7 +21,7 @@ from reference.cluster_tables.slurm_doubts import with_doubts
 from reference.cluster_tables.slurm_fields import SQUEUE, refuse_other_output
 from reference.cluster_tables.slurm_jobs import is_squeue, read_slurm_jobs
 from reference.cluster_tables.table_doubts import doubts_about_tables
-from reference.errors import InputError, InputWarning, sample, series
+from reference.errors import InputCode, InputError, input_warning, sample, series
 from reference.manifests.quantity import is_gpu
 from reference.parsing.tables import TableText
 from reference.parsing.unread_columns import mapped_fields
@@ -50,7 +51,7 @@ class Assembled:
 
     cluster: Cluster
     waiting: frozenset[str]
-    warnings: tuple[InputWarning, ...]
+    warnings: tuple[Diagnostic, ...]
     is_slurm: bool
 
 
@@ -88,7 +89,7 @@ def _as_log(jobs: CurrentJobs, error: InputError, file: str, *, is_accounting: b
     outcome = "only the ended jobs take part" if is_accounting else rows
     cause = error.cause.partition("; use the output")[0]
     text = f"{outcome}, because the table does not show what runs on these nodes now: {cause}"
-    warning = InputWarning(text, file, error.line)
+    warning = input_warning(text, file, error.line)
     if is_accounting:
         return replace(jobs, notes=(warning, *jobs.notes))
     gangs = dict.fromkeys((job.name for job in jobs.trace.workload.jobs), Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE)
@@ -114,7 +115,7 @@ def _with_jobs(cluster: Cluster, jobs: CurrentJobs, source: TableText) -> Assemb
     cluster = replace(cluster, applications=(*cluster.applications, *waiting))
     cluster, of_use = with_running(cluster, table, running, file)
 
-    notes = [*table.notes, *map(InputWarning, of_cards), *jobs.notes, *trace.warnings, *of_use]
+    notes = [*table.notes, *of_cards, *jobs.notes, *trace.warnings, *of_use]
     caveats = [*cluster.caveats, *trace.caveats, *of_tables, *_caveats(notes, cluster), *_of_owners(table, cluster)]
     if is_slurm:
         caveats.insert(0, _NOT_SLURM)
@@ -122,11 +123,11 @@ def _with_jobs(cluster: Cluster, jobs: CurrentJobs, source: TableText) -> Assemb
             caveats.append(_UNKNOWN_REQUEUE)
     unread = dict.fromkeys(caveat.subject for caveat in trace.caveats if caveat.subject == UNREADABLE_ROWS)
     cluster = replace(cluster, caveats=tuple(caveats), unread_work=(*cluster.unread_work, *unread))
-    warnings = (InputWarning(note.text) if isinstance(note, Omission) else note for note in notes)
+    warnings = (note.as_warning() if isinstance(note, Omission) else note for note in notes)
     return Assembled(
         cluster=with_doubts(cluster, table, jobs.slurm) if jobs.slurm else cluster,
         waiting=frozenset(gang.name for gang in waiting),
-        warnings=(*warnings, *map(InputWarning, [*dict.fromkeys(caveat.text for caveat in of_tables), *misfits])),
+        warnings=(*warnings, *dict.fromkeys(caveat.as_warning() for caveat in of_tables), *misfits),
         is_slurm=is_slurm,
     )
 
@@ -153,12 +154,13 @@ def _of_owners(table: NodeTable, cluster: Cluster) -> Iterator[Caveat]:
         yield from caveats_of([omission], replace(cluster, applications=tuple(gangs)))
 
 
-def _misfits(cluster: Cluster, waiting: Workload) -> list[str]:
+def _misfits(cluster: Cluster, waiting: Workload) -> list[Diagnostic]:
     """Return warnings about jobs that cannot use the nodes. The column ``gpus`` means the GPUs of one vendor."""
     warnings = [*size_warnings(cluster, waiting), *trace_warnings(cluster, waiting, Settings())]
     offered = {name for node in cluster.nodes for name, amount in node.capacity.items() if amount and is_gpu(name)}
     asks = (gang.placeholder_ask for gang in waiting.gangs())
     asked = {name for ask in asks for name, amount in ask.items() if amount and is_gpu(name)}
     if asked and (unused := series(sorted(offered - asked))):
-        warnings.append(f"the jobs ask for {series(sorted(asked))}, so they cannot use the nodes' {unused}")
+        text = f"the jobs ask for {series(sorted(asked))}, so they cannot use the nodes' {unused}"
+        warnings.append(input_warning(text, code=InputCode.MISFIT))
     return warnings

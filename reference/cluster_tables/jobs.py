@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Cluster
 from reference.cluster.node import DEVICE
 from reference.cluster_tables.hostlists import hosts_of
@@ -32,7 +33,7 @@ from reference.cluster_tables.running import Whereabouts
 from reference.cluster_tables.slurm_doubts import SlurmQueue
 from reference.cluster_tables.states import JobState, job_state
 from reference.cluster_tables.totals import without_totals
-from reference.errors import InputError, InputWarning, sample
+from reference.errors import InputError, input_warning, sample
 from reference.manifests.quantity import is_gpu
 from reference.parsing import tables
 from reference.parsing.sheets import Sheet
@@ -62,7 +63,7 @@ class _Activity:
     hosts_by_line: Mapping[int, str] = field(default_factory=dict)
     """The list of nodes of each running job."""
     lines_left_out: Set[int] = frozenset()
-    warnings: tuple[InputWarning, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
 
 
 def read_jobs(
@@ -130,10 +131,10 @@ def _activity_of(sheet: Sheet, table: NodeTable, columns: Mapping[str, str]) -> 
         if not table.states_use:
             problem = "the job runs, but names no nodes; add them in a column nodes"
             raise InputError(problem, "", sheet.file, without_nodes[0])
-        warnings.append(InputWarning(without_nodes_warning([f"line {line}" for line in without_nodes]), sheet.file))
+        warnings.append(input_warning(without_nodes_warning([f"line {line}" for line in without_nodes]), sheet.file))
     if inactive := [line for line, state in states.items() if state in (JobState.HELD, JobState.ENDED)]:
         text = f"left out {len(inactive):,} of {len(states):,} rows, which have ended or are held"
-        warnings.append(InputWarning(text, sheet.file, inactive[0]))
+        warnings.append(input_warning(text, sheet.file, inactive[0]))
     return _Activity(
         columns={of_nodes, of_states} - {""},
         hosts_by_line={line: hosts[line] for line in running if line in hosts},
@@ -173,10 +174,11 @@ def _whereabouts(file: str, trace: Trace, hosts_by_line: Mapping[int, str]) -> d
 
 
 def _why_skipped(trace: Trace, line: int) -> str:
-    """Return the end of a warning such as "skipped 1 of 2 rows, this one first: CAUSE", from its colon."""
-    text = next((warning.text for warning in trace.warnings if warning.line == line), "")
-    _, colon, cause = text.partition(": ")
-    return colon + cause
+    """Return a colon and the cause, if a warning names this line as the first that was skipped."""
+    for warning in trace.warnings:
+        if warning.place and warning.place.line == line and "cause" in warning.details:
+            return f": {warning.details['cause']}"
+    return ""
 
 
 def without_nodes_warning(jobs: Sequence[str]) -> str:
@@ -184,9 +186,7 @@ def without_nodes_warning(jobs: Sequence[str]) -> str:
     return f"running jobs name no nodes ({sample(list(jobs), 3)}), so they count only in the nodes' own figures"
 
 
-def _without_totals(
-    sheet: Sheet, cluster: Cluster, mapping: Mapping[str, str]
-) -> tuple[Sheet, tuple[InputWarning, ...]]:
+def _without_totals(sheet: Sheet, cluster: Cluster, mapping: Mapping[str, str]) -> tuple[Sheet, tuple[Diagnostic, ...]]:
     """Tell ``without_totals`` which columns have the name and the amounts, and which row is too large to be a job."""
     by_plain_name = {plain_name(column): column for column in sheet.head.columns}
 

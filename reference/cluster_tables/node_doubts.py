@@ -9,9 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster.omissions import Omission
 from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeUse
-from reference.errors import InputWarning
+from reference.errors import input_warning
 from reference.parsing.sheets import Sheet
 
 
@@ -19,7 +20,7 @@ from reference.parsing.sheets import Sheet
 class _Doubt:
     """The nodes in ``lines`` may have less room than we have read, or else more."""
 
-    warning: InputWarning
+    warning: Diagnostic
     may_have_more: bool
     lines: set[int] = field(default_factory=set)
 
@@ -38,13 +39,13 @@ class NodeDoubts:
 
     def note(self, sheet: Sheet, key: str, text: str, line: int | None = None) -> None:
         """Note that the row in ``line``, or else every row, may have less room. ``key`` is usually the column."""
-        warning = InputWarning(text, sheet.file, line or sheet.head.line)
+        warning = input_warning(text, sheet.file, line or sheet.head.line)
         doubt = self._doubts.setdefault(key, _Doubt(warning, may_have_more=False))
         doubt.lines.update([line] if line else sheet.rows)
 
     def note_other_reading(self, sheet: Sheet, text: str, lines: Iterable[int], *, may_have_more: bool) -> None:
         """Note that another reading of the header would give these rows another room."""
-        self._doubts[text] = _Doubt(InputWarning(text, sheet.file, sheet.head.line), may_have_more, set(lines))
+        self._doubts[text] = _Doubt(input_warning(text, sheet.file, sheet.head.line), may_have_more, set(lines))
 
     def omissions(self, uses: Mapping[str, NodeUse]) -> list[Omission]:
         """Return the doubts, each with the names of its nodes. ``uses`` has the line of each node."""

@@ -14,6 +14,7 @@ from collections.abc import Collection, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Node
 from reference.cluster.omissions import Omission
 from reference.cluster_tables.node_columns import (
@@ -21,7 +22,6 @@ from reference.cluster_tables.node_columns import (
     likely_mapping,
 )
 from reference.cluster_tables.states import NodeState
-from reference.errors import InputWarning
 from reference.parsing import tables
 from reference.parsing.sheets import Sheet
 from reference.parsing.unread_columns import (
@@ -29,7 +29,7 @@ from reference.parsing.unread_columns import (
     unread_warnings,
 )
 
-type Note = InputWarning | Omission
+type Note = Diagnostic | Omission
 """What a reader says beside its result. A plain warning cannot change an answer."""
 
 UNKNOWN_ROOM: Final = "unknown room"
@@ -91,7 +91,7 @@ class UnreadColumns:
         """``harmless`` are keys."""
         return cls(sheet.file, sheet.head, unread_columns(sheet.head, sheet.rows.items(), read, harmless))
 
-    def warnings(self, used_by_jobs: Set[str]) -> list[InputWarning]:
+    def warnings(self, used_by_jobs: Set[str]) -> list[Diagnostic]:
         """Return a warning if any column is left."""
         names = [name for name in self.names if name not in used_by_jobs]
         return unread_warnings(self.file, self.head, names, likely_mapping(names, self.head.columns), PREFIX)

@@ -21,6 +21,7 @@ from collections.abc import Mapping, Set
 from dataclasses import replace
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster.node import DEVICE
 from reference.cluster_tables.ambiguous_columns import settle_available, settle_names, settle_vendors
 from reference.cluster_tables.node_columns import (
@@ -38,7 +39,7 @@ from reference.cluster_tables.node_layout import Layout
 from reference.cluster_tables.node_rows import NodeGroup, RowReader
 from reference.cluster_tables.node_table import NodeTable, UnknownCapacity, UnreadColumns
 from reference.cluster_tables.totals import without_totals
-from reference.errors import InputError, InputWarning, shorten
+from reference.errors import InputError, shorten
 from reference.manifests.quantity import is_gpu
 from reference.parsing import tables
 from reference.parsing.harmless_columns import OF_NODES, OF_POOLS
@@ -121,7 +122,7 @@ def _find_sheet(file: str, text: str, mapped: Set[str]) -> Sheet:
     return sheet
 
 
-def _without_totals(layout: Layout) -> tuple[Layout, tuple[InputWarning, ...]]:
+def _without_totals(layout: Layout) -> tuple[Layout, tuple[Diagnostic, ...]]:
     """Return the layout without any row of totals, and the warning about that row."""
 
     def is_huge(row: Mapping[str, str]) -> bool:

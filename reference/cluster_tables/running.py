@@ -39,7 +39,7 @@ from reference.cluster.owners import UNLISTED
 from reference.cluster.status import GangState, GangStatus
 from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable, NodeUse, Note
 from reference.cluster_tables.states import NodeState
-from reference.errors import InputError, InputWarning, plural, sample
+from reference.errors import InputError, input_warning, plural, sample
 from reference.manifests.quantity import is_gpu
 from reference.simulation.traces.queues import leaves_for
 
@@ -105,7 +105,7 @@ def with_running(cluster: Cluster, table: NodeTable, jobs: Sequence[_Job], file:
     rest, warnings = _unlisted_use(cluster, table, held)
     if stale := [name for name, figure in figures.items() if _beyond(held[name], figure)]:
         text = f"the jobs on {sample(stale, 3)} hold more than {table.file} says is in use, and count in full"
-        warnings.append(InputWarning(text, file))
+        warnings.append(input_warning(text, file))
     caveats = cluster.caveats
     if rest:
         text = f"use on {sample(list(rest), 3)} is known only as a total, so it cannot be moved"
@@ -124,7 +124,7 @@ def _on_these_nodes(
     may_skip = table.slurm.command or (here and not table.is_strict)
     if not (elsewhere and may_skip):
         return jobs, []
-    warning = InputWarning(f"skipped the jobs that run on other nodes: {sample(elsewhere, 3)}", file)
+    warning = input_warning(f"skipped the jobs that run on other nodes: {sample(elsewhere, 3)}", file)
     # If such a name is a slip after all, only a node's own figure has the job.
     return here, [warning if table.states_use else Omission(UNKNOWN_ROOM, str(warning), used_nodes=set(nodes))]
 
@@ -133,7 +133,7 @@ def with_occupied(cluster: Cluster, table: NodeTable) -> tuple[Cluster, list[Not
     """Return the cluster for a simulation, in which the use of the nodes never ends. Raises InputError."""
     rest, warnings = _unlisted_use(cluster, table, {})
     if rest:
-        warnings.append(InputWarning(f"what is in use on {sample(list(rest), 3)} stays in use throughout", table.file))
+        warnings.append(input_warning(f"what is in use on {sample(list(rest), 3)} stays in use throughout", table.file))
     nodes = (replace(node, occupied=rounded_up(rest.get(node.name, NOTHING), node.devices)) for node in cluster.nodes)
     return replace(cluster, nodes=tuple(nodes)), warnings
 
@@ -318,7 +318,7 @@ def _unstated_use(resource: str, nodes: Sequence[Node], cluster: Cluster, table:
     if asking:
         text = f"the use of {resource_name(resource)} is not stated, so only listed jobs take any"
         advice = f"; use the output of `{table.slurm.command}`" if table.slurm.command else ""
-        warning = InputWarning(text + advice, table.file)
+        warning = input_warning(text + advice, table.file)
         yield Omission(UNKNOWN_ROOM, str(warning), {gang.name: Effect.BLOCKS for gang in doubted})
 
 
@@ -339,7 +339,7 @@ def _unknown_use(nodes: Sequence[Node], table: NodeTable) -> Omission:
     if table.slurm.command:
         raise InputError(f"{text}; use the output of `{table.slurm.command}`", "", table.file, line)
     advice = f"give used_{noun.lower()}, or let the running jobs name their nodes"
-    warning = InputWarning(f"{text}, so they count as idle; {advice}", table.file, line)
+    warning = input_warning(f"{text}, so they count as idle; {advice}", table.file, line)
     return Omission(UNKNOWN_ROOM, str(warning), used_nodes={node.name for node in nodes})
 
 

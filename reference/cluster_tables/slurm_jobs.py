@@ -30,7 +30,7 @@ from reference.cluster_tables.slurm_row import NO_ROOM, Row, exclusive_to
 from reference.cluster_tables.slurm_rules import NotModelled
 from reference.cluster_tables.slurm_running import RunningJobs
 from reference.cluster_tables.states import JobState, job_state
-from reference.errors import InputError, InputWarning, sample, series, shorten
+from reference.errors import InputError, input_warning, sample, series, shorten
 from reference.parsing.harmless_columns import OF_SQUEUE
 from reference.parsing.sheets import Sheet
 from reference.parsing.unread_columns import foreign_columns
@@ -192,7 +192,7 @@ class _Queue:
         jobs = tuple(Job(gang, 0, (1,) * len(gang.task_groups)) for gang in gangs)
         assumptions = tuple(self._assumptions()) if len(gangs) > len(self._running) else ()
         caveats = tuple(Caveat("Slurm's rows", text, effects=Effect.NONE) for text in assumptions)
-        warnings = tuple(InputWarning(text, self._file) for text in (*self._warnings(), *assumptions))
+        warnings = tuple(input_warning(text, self._file) for text in (*self._warnings(), *assumptions))
         return CurrentJobs(
             Trace(Workload(jobs), warnings, caveats=caveats),
             with_owners(self._table, self._owners),

@@ -29,7 +29,7 @@ from reference.cluster_tables.slurm_fields import (
 )
 from reference.cluster_tables.slurm_gres import consumed_gres, other_gres
 from reference.cluster_tables.states import NodeState, node_state
-from reference.errors import InputError, InputWarning, sample, series, shorten
+from reference.errors import InputError, input_warning, sample, series, shorten
 from reference.manifests.openb import MODEL_LABEL
 from reference.parsing import tables
 from reference.parsing.harmless_columns import OF_NODES, OF_SINFO
@@ -133,7 +133,7 @@ def with_owners(table: NodeTable, owners: Mapping[str, str]) -> NodeTable:
 
 
 def _unread_nodes(names: list[str], why: str, file: str) -> Omission:
-    warning = InputWarning(f"no job is placed on {sample(names, 3)}, because {why}", file)
+    warning = input_warning(f"no job is placed on {sample(names, 3)}, because {why}", file)
     return Omission(UNKNOWN_ROOM, str(warning), withheld_nodes=set(names))
 
 

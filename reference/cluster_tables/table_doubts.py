@@ -12,7 +12,7 @@ from typing import Final
 
 from reference.cluster import Application, Caveat, Effect, Node, TaskGroup
 from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable
-from reference.errors import InputWarning, sample
+from reference.errors import input_warning, sample
 from reference.manifests.quantity import is_gpu
 from reference.parsing.tables import TableText, encoding_note
 from reference.parsing.unread_columns import unread_caveat
@@ -43,7 +43,7 @@ def _about_capacities(table: NodeTable, gangs: Sequence[Application]) -> Iterato
     for unknown in table.unknown_capacities:
         nodes = [node for node in table.nodes if node.name in unknown.nodes and node.schedulable]
         text = f"the column {unknown.column!r} has no number for {sample([node.name for node in nodes], 3)}"
-        warning = InputWarning(f"{text}, so that capacity is unknown; write 0 for none", table.file, unknown.line)
+        warning = input_warning(f"{text}, so that capacity is unknown; write 0 for none", table.file, unknown.line)
         # We give such a node none, so it may take more jobs. If no node has a figure, nothing is limited at all.
         is_limited = any(unknown.resource in node.capacity for node in table.nodes) or is_gpu(unknown.resource)
         effects = Effect.ADMITS if is_limited else Effect.BLOCKS
@@ -62,7 +62,7 @@ def _may_use(gang: Application, resource: str, nodes: Sequence[Node]) -> bool:
 
 def _about_encoding(file: str, encoding: str, gangs: Sequence[Application]) -> Iterator[Caveat]:
     """Another code page would give other letters, but the same ASCII."""
-    warning = str(InputWarning(encoding_note(encoding), file))
+    warning = str(input_warning(encoding_note(encoding), file))
     yield Caveat(_ENCODING, warning, effects=Effect.NONE)
     for gang in gangs:
         if not all(word.isascii() for group in gang.task_groups for word in _matched_words(group)):

@@ -13,7 +13,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from fractions import Fraction
 from typing import Final
 
-from reference.errors import InputError, InputWarning
+from gangproof.runtime.diagnostic import Diagnostic
+from reference.errors import InputError, input_warning
 from reference.parsing.sheets import Sheet
 
 _LABEL: Final = re.compile(
@@ -25,7 +26,7 @@ _DIGITS: Final = re.compile("[0-9]+")
 
 def without_totals(
     sheet: Sheet, name: str, amounts: Collection[str], is_too_large: Callable[[Mapping[str, str]], bool]
-) -> tuple[Sheet, tuple[InputWarning, ...]]:
+) -> tuple[Sheet, tuple[Diagnostic, ...]]:
     """``name`` and ``amounts`` are columns. Raises InputError."""
     if len(sheet.rows) < 2:
         return sheet, ()
@@ -61,7 +62,7 @@ def without_totals(
     if not is_total:
         return sheet, ()
     note = "skipped the last row, which has the totals of the others; if it is no total, move it up"
-    return sheet.without(lines={line}), (InputWarning(note, sheet.file, line),)
+    return sheet.without(lines={line}), (input_warning(note, sheet.file, line),)
 
 
 def _has_usual_name(last: Mapping[str, str], others: Sequence[Mapping[str, str]], column: str) -> bool:

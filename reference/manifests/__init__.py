@@ -14,7 +14,7 @@ writes. ``load(["cluster.json", "new-job.yaml"])`` is the entry point. It takes 
 ``cluster_reading`` runs steps 2 to 4, and is the best place to start reading.
 """
 
-from reference.errors import InputError, InputWarning
+from reference.errors import InputError
 from reference.manifests.assembly.queue_system import System
 from reference.manifests.load import LoadResult, load
 from reference.manifests.native.write import to_native
@@ -23,7 +23,6 @@ from reference.parsing.document import ManifestError
 
 __all__ = [
     "InputError",
-    "InputWarning",
     "LoadResult",
     "ManifestError",
     "Place",

@@ -7,10 +7,11 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from gangproof.runtime.diagnostic import Diagnostic, with_code
 from reference.cluster.cluster import Cluster
 from reference.cluster.resources import Resources, total
 from reference.cluster.view import ClusterView
-from reference.errors import InputError, InputWarning
+from reference.errors import InputCode, InputError
 from reference.manifests.assembly.queue_system import System
 from reference.manifests.cluster_reading import read_cluster
 from reference.manifests.collect import Collection
@@ -38,14 +39,17 @@ class LoadResult(ClusterView):
     them, and ``system`` is the scheduler that they describe.
     """
 
-    warnings: tuple[InputWarning, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     sources: tuple[str, ...] = ()
     places: Mapping[tuple[PlaceOf, str], Place] = field(default_factory=dict)
     system: System | None = None
-    findings: tuple[InputWarning, ...] = ()
-    """The warnings that are faults of the cluster itself, such as a pod on a deleted node."""
     other_systems: tuple[System, ...] = field(default=(), kw_only=True)
     """The schedulers whose queues or configuration are in the input, but not in ``cluster``."""
+
+    @property
+    def findings(self) -> tuple[Diagnostic, ...]:
+        """The warnings that are faults of the cluster itself, such as a pod on a deleted node."""
+        return tuple(with_code(self.warnings, InputCode.CLUSTER_FAULT))
 
 
 @collector_paused()
@@ -93,7 +97,7 @@ def load(
         if require_applications and not cluster.applications:
             raise ManifestError("the input has no waiting pod or workload", "", first)
         _check(cluster, collection, first)
-        _warn_of_slips(cluster, collection, first)
+        _warn_of_likely_mistakes(cluster, collection, first)
     except InputError as error:
         error.warnings = collection.notices.result()
         raise
@@ -106,7 +110,6 @@ def load(
         sources,
         notices.places(),
         _system(cluster.system),
-        notices.result(findings_only=True),
         other_systems=tuple(each for each in systems_with_settings(collection) if not _is_read(each, cluster)),
     )
 
@@ -115,16 +118,16 @@ def _is_read(system: System, cluster: Cluster) -> bool:
     return system.value == cluster.system or getattr(cluster.settings, system.value, None) is not None
 
 
-def _warn_of_slips(cluster: Cluster, collection: Collection, file: str) -> None:
+def _warn_of_likely_mistakes(cluster: Cluster, collection: Collection, file: str) -> None:
     notices, is_native = collection.notices, collection.native is not None
     if is_native:
         for text in filter(None, (cpu_name_warning(cluster), gpu_unit_warning(cluster), *order_warnings(cluster))):
-            notices.add_general(text, file)
+            notices.add_general(text, file, code=InputCode.LIKELY_MISTAKE)
     for each in resource_warnings(cluster, is_native=is_native):
         if (source := notices.source(each.of, each.name)) is not None:
-            notices.add(source, each.text)
+            notices.add(source, each.text, code=InputCode.LIKELY_MISTAKE)
         else:
-            notices.add_general(each.text)
+            notices.add_general(each.text, code=InputCode.LIKELY_MISTAKE)
 
 
 def _no_nodes(files: Sequence[Path], collection: Collection) -> ManifestError:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Application, Caveat, Effect, TaskGroup
-from reference.errors import InputError, InputWarning
+from reference.errors import InputCode, InputError, input_warning
 from reference.parsing.document import Field
 
 UNENFORCED_MAXIMUM: Final = "unenforced maximum"
@@ -49,9 +50,12 @@ class Unread:
 
 @dataclass(slots=True)
 class _Entry:
-    warning: InputWarning
+    warning: Diagnostic
     more: int = 0
-    is_finding: bool = False
+
+    def counted(self) -> Diagnostic:
+        warning = self.warning
+        return warning.reworded(f"{warning.message} (and {self.more} more like this)") if self.more else warning
 
 
 class _Places(Mapping[tuple[PlaceOf, str], Place]):
@@ -61,7 +65,7 @@ class _Places(Mapping[tuple[PlaceOf, str], Place]):
         self._fields = {key: Field(field.document, field.path, None) for key, field in fields.items()}
 
     def __getitem__(self, key: tuple[PlaceOf, str]) -> Place:
-        at = self._fields[key].warning("")
+        at = self._fields[key].place()
         return Place(at.file, at.line, at.where)
 
     def __iter__(self) -> Iterator[tuple[PlaceOf, str]]:
@@ -102,8 +106,7 @@ class Notices:
 
     def finding(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
         """Report a fault of the cluster itself, such as a reference to a missing object. It is also a warning."""
-        self.add(field, text, kind or text, of_key=of_key)
-        self._entries[kind or text].is_finding = True
+        self.add(field, text, kind or text, of_key=of_key, code=InputCode.CLUSTER_FAULT)
 
     def skipped(
         self,
@@ -127,7 +130,7 @@ class Notices:
         """Attach a caveat to the answer. It is also a warning."""
         if caveat not in self.caveats:
             self.caveats[caveat] = None
-            self.add(field, caveat.text, f"caveat {caveat.subject}")
+            self._add_caveat(field, caveat)
 
     def refusal(self, field: Field, caveat: Caveat) -> None:
         """Attach a caveat about an object that the cluster refuses. It is also a finding."""
@@ -144,7 +147,7 @@ class Notices:
         """Attach a caveat to the gangs of one namespace, which need not be read yet. It is also a warning."""
         if (namespace, caveat) not in self.namespace_caveats:
             self.namespace_caveats[namespace, caveat] = None
-            self.add(field, caveat.text, f"caveat {caveat.subject}")
+            self._add_caveat(field, caveat)
 
     def caveats_for(self, gangs: Collection[Application]) -> tuple[Caveat, ...]:
         """Return all caveats. One about a namespace without gangs is kept, but has no effect."""
@@ -154,22 +157,40 @@ class Notices:
             found.update(dict.fromkeys(own or [replace(caveat, effects=Effect.NONE)]))
         return tuple(sorted(found))
 
-    def add(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
+    def add(
+        self,
+        field: Field,
+        text: str,
+        kind: str | None = None,
+        *,
+        of_key: bool = False,
+        code: InputCode = InputCode.SKIPPED_OR_ASSUMED,
+        is_doubt: bool = False,
+    ) -> None:
         """Warn about ``field``. Further warnings of the same ``kind`` are only counted."""
-        key = f"{kind}" if kind is not None else f"{field.document.file}\0{field.where}\0{text}"
+        key = f"{code}\0{kind}" if kind is not None else f"{field.document.file}\0{field.where}\0{text}"
         if key in self._entries:
             self._entries[key].more += 1
         else:
-            self._entries[key] = _Entry(field.warning(text, of_key=of_key))
+            at = field.place(of_key=of_key)
+            self._entries[key] = _Entry(input_warning(text, at.file, at.line, at.where, code=code, is_doubt=is_doubt))
 
-    def add_general(self, text: str, file: str = "") -> None:
+    def _add_caveat(self, field: Field, caveat: Caveat) -> None:
+        self.add(field, caveat.text, f"caveat {caveat.subject}", code=InputCode.CAVEAT, is_doubt=bool(caveat.effects))
+
+    def add_general(self, text: str, file: str = "", *, code: InputCode = InputCode.SKIPPED_OR_ASSUMED) -> None:
         """Add a warning that is not about one field."""
-        self._entries.setdefault(f"{file}\0{text}", _Entry(InputWarning(text, file)))
+        self._entries.setdefault(f"{file}\0{text}", _Entry(input_warning(text, file, code=code)))
+
+    def extend(self, warnings: Iterable[Diagnostic]) -> None:
+        """Take over the warnings of another load."""
+        for warning in warnings:
+            self._entries.setdefault(f"\0{warning}", _Entry(warning))
 
     def general_caveat(self, caveat: Caveat, file: str = "") -> None:
         """Attach a caveat that is not about one field. It is also a warning."""
         self.caveats[caveat] = None
-        self.add_general(caveat.text, file)
+        self._entries.setdefault(f"{file}\0{caveat.text}", _Entry(caveat.as_warning(file)))
 
     def save(self) -> Notices:
         """Return a copy of everything that has been reported, for ``restore``."""
@@ -183,10 +204,6 @@ class Notices:
         self.namespace_caveats, self.unread = dict(saved.namespace_caveats), dict(saved.unread)
         self._entries = {key: replace(entry) for key, entry in saved._entries.items()}
 
-    def result(self, *, findings_only: bool = False) -> tuple[InputWarning, ...]:
+    def result(self) -> tuple[Diagnostic, ...]:
         """Return the warnings in reading order."""
-        return tuple(
-            replace(e.warning, text=f"{e.warning.text} (and {e.more} more like this)") if e.more else e.warning
-            for e in self._entries.values()
-            if e.is_finding or not findings_only
-        )
+        return tuple(entry.counted() for entry in self._entries.values())

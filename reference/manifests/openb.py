@@ -19,7 +19,7 @@ from typing import Final
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Constraints, Node, Operator, Requirement
 from reference.cluster.resources import MEMORY, VCORE, Resources
-from reference.errors import InputWarning, series
+from reference.errors import input_warning, series
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field, ManifestError
 from reference.parsing.harmless_columns import OF_JOBS, OF_NODES, OF_OPENB, OF_TENANTS
@@ -200,7 +200,7 @@ def report_unread_columns(table: Table, notices: Notices) -> None:
     if unread := unread_columns(head, cells, _KNOWN, harmless):
         text = f"openb's lists have no column {series(unread)}, so it is not read; remove it"
         text += ", or give the table as --nodes" if table.is_nodes else ""
-        notices.general_caveat(unread_caveat(InputWarning(text)), table.file)
+        notices.general_caveat(unread_caveat(input_warning(text)), table.file)
 
 
 def _rows(table: Table) -> Iterator[Field]:

@@ -21,7 +21,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Final
 
-from reference.errors import InputError, InputWarning
+from reference.errors import InputError, InputPlace
 from reference.parsing.position import Path, Position, Spot, Step, path_text
 from reference.parsing.shown_values import describe, is_variable, may_be_secret
 from reference.parsing.yaml_text import YAML_1_1_BOOLEANS, plain_value
@@ -110,10 +110,10 @@ class Field:
         """Return an error about this value that says ``message`` instead of "found X, expected Y"."""
         return self.error("", message, of_key=of_key)
 
-    def warning(self, text: str, *, of_key: bool = False) -> InputWarning:
-        """Return a warning about this value."""
+    def place(self, *, of_key: bool = False) -> InputPlace:
+        """Return where this value is, or its key. Finding the line is slow in a large file."""
         at = self.document.nearest(self.path, of_key)
-        return InputWarning(text, self.document.file, at.line if at else None, self.where)
+        return InputPlace(self.document.file, at.line if at else None, self.where)
 
     # From a mapping or a list to what it holds.
 

@@ -16,8 +16,9 @@ import shlex
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster.reasons import Caveat, Effect
-from reference.errors import InputWarning, sample
+from reference.errors import input_warning, sample
 from reference.parsing import tables
 
 IGNORE: Final = "ignore"
@@ -83,7 +84,7 @@ def _has_value(column: str, cell: str, position: int) -> bool:
 
 def unread_warnings(
     file: str, head: tables.Header, columns: Sequence[str], likely: Mapping[str, str] | None = None, prefix: str = ""
-) -> list[InputWarning]:
+) -> list[Diagnostic]:
     """Return a warning if there are any ``columns``. It ends with the option that lists them as harmless.
 
     ``likely`` is a mapping that the user may have meant. ``prefix`` comes before each field of an option.
@@ -97,10 +98,10 @@ def unread_warnings(
         text += f". You may mean {column_option(file, likely, prefix)}"
     listed = ",".join(re.sub(r"[\s,=()]+", "_", column).strip("_") for column in columns)  # so it needs no quotes
     text += f". If {'it changes' if is_one else 'they change'} nothing, add "
-    return [InputWarning(text + column_option(file, {IGNORE: listed}, prefix), file, max(head.line, 1))]
+    return [input_warning(text + column_option(file, {IGNORE: listed}, prefix), file, max(head.line, 1))]
 
 
-def foreign_columns(file: str, head: tables.Header, known: Collection[str]) -> list[InputWarning]:
+def foreign_columns(file: str, head: tables.Header, known: Collection[str]) -> list[Diagnostic]:
     """Warn of the columns whose keys are not ``known``, whatever their cells. In Slurm's outputs, those may shift."""
     return unread_warnings(
         file, head, [column for column in head.columns if column and column_key(column) not in known]
@@ -114,6 +115,6 @@ def column_option(file: str, mapping: Mapping[str, str], prefix: str = "") -> st
     return "--column " + shlex.quote(",".join(f"{prefix}{field}={column}" for field, column in mapping.items()))
 
 
-def unread_caveat(warning: InputWarning, subject: str = UNREAD_COLUMN) -> Caveat:
+def unread_caveat(warning: Diagnostic, subject: str = UNREAD_COLUMN) -> Caveat:
     """An unknown column may change any request or any room, so it may start or stop every job."""
     return Caveat(subject, str(warning), effects=Effect.BLOCKS | Effect.ADMITS, is_about_input=True)

@@ -33,7 +33,7 @@ def test_supported_and_ignored_rules(name: str) -> None:
     expected, warnings = USED[name]
     result = load(ROOT / "examples" / name)
     assert features(result.cluster) == expected
-    assert [warning.text for warning in result.warnings] == warnings
+    assert [warning.message for warning in result.warnings] == warnings
 
 
 @pytest.mark.extended(cases=1)

@@ -15,6 +15,7 @@ from gangproof.output.rows import Row
 from gangproof.output.text import counted
 from gangproof.placements.place.api import Placed
 from gangproof.placements.wording.placement import caveat_list, unknown_text
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat
 
 
@@ -29,7 +30,7 @@ class AllocationCurves(Answer):
     capacity: int
     """All GPUs, in thousandths."""
     caveats: tuple[Caveat, ...]
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     demand: int = field(kw_only=True)
     """The percentage of the GPUs that is requested in the end."""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from gangproof.output.json_views import At, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.placements.compare.answer.gap import gap_json
 from gangproof.placements.compare.helpful_setting import SettingTrials
 from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stranded
@@ -135,6 +135,7 @@ COMPARE = View(
     left_out has the policies that cannot keep a rule of the input.
     unplaceable has the cause for each gang that is known not to fit beside the running pods, even alone.""",
     "objectives comparison.witness_note warnings release owners dropped_rules left_out unplaceable",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     At(_compared_snapshot, SNAPSHOT),
     policies=each(_policies, _POLICY),

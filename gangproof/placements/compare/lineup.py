@@ -11,6 +11,7 @@ from gangproof.inputs.loading import Input, JobTable, Loaded
 from gangproof.inputs.setups import Setups, unread_settings
 from gangproof.placements.compare.chosen import Chosen
 from gangproof.placements.compare.contenders import Row, configured, packers_beside, rows_of
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster
 
 
@@ -30,7 +31,7 @@ class Lineup:
         """The whole input, as the first policy sees it."""
         return self.rows[0].cluster
 
-    def warnings_with(self, caveats: Sequence[Caveat]) -> tuple[str, ...]:
+    def warnings_with(self, caveats: Sequence[Caveat]) -> tuple[Diagnostic, ...]:
         """Return the warnings of the first input, then the new ``caveats``, and then those of the other inputs."""
         first, *others = self.inputs
         known = first.warnings_with(caveats)

@@ -15,6 +15,7 @@ from gangproof.placements.compare.helpful_setting import SettingTrials
 from gangproof.placements.compare.json import COMPARE
 from gangproof.placements.compare.pod_replay import PodReplay
 from gangproof.placements.compare.rows import comparison_rows
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyRun
@@ -74,7 +75,7 @@ class ComparisonReport(Compared, AboutCluster):
     """The whole input."""
     compaction: Mapping[str, tuple[int, ...]]
     """By policy, the fewest nodes that suffice in each trial."""
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     has_several_objectives: bool = False
     """Whether the caller named more than one objective."""
     same_pods_compaction: Mapping[str, tuple[int, ...]] = field(default_factory=dict)

@@ -17,6 +17,7 @@ from gangproof.output.rows import Row, number
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.launches.answer import all_sides, launches_document
 from gangproof.placements.launches.json import COMPARE_RAY
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.systems.ray.demand import RayAnalysis
 from reference.cluster import Caveat, Cluster, Placement
 from reference.schedulers.ray.as_cluster import Decision, decide
@@ -59,7 +60,7 @@ class LaunchComparison(Answer):
     assumptions: tuple[str, ...]
     cautions: tuple[str, ...]
     caveats: tuple[Caveat, ...] = ()
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     release: Release | None = None
     has_unapplied_manifests: bool = False
     """Whether no API server has seen the KubeRay manifest of some row."""
@@ -151,7 +152,7 @@ def compare_files(
             compare_launches(request, time_limit / len(inputs), seed),
             name=name,
             caveats=files.caveats,
-            warnings=tuple(map(str, files.warnings)),
+            warnings=files.warnings,
             release=release_of(RAY, request.release),
         )
         for name, (request, files) in inputs.items()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from gangproof.output.json_views import At, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.placements.json import PHASE, PLACEMENT, SOLUTION
 from gangproof.placements.wording.placement import VALIDATION_KEY
 
@@ -45,6 +45,7 @@ COMPARE_RAY = View(
     "RayCompareAnswer",
     "One decision of Ray's autoscaler beside the optimum.",
     "objectives assumptions cautions caveats warnings release",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     policies=each("comparisons", _RAY),
     optimal=_OPTIMUM,

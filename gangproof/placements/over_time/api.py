@@ -25,6 +25,7 @@ from gangproof.runtime.arguments import StrPath, check_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs
 from gangproof.runtime.progress import counting, shows_progress
+from reference.errors import InputCode, input_warning
 from reference.external.guard import RESERVED_OPTIONS
 from reference.framework import PolicyLike, get_policy
 from reference.framework.registry import is_external
@@ -98,7 +99,7 @@ def compare_over_time(
         setting = _setting(choices[number], reads[number])
         variant = f"in {labels[number]!r}" if labels else f"with {setting_text(setting)}"
         note = f"{variant}, {names[number] or 'the scheduler'} has other quotas or rules"
-        warnings.append(f"{note}, and so its own optimum" if OPTIMAL in names else note)
+        warnings.append(input_warning(f"{note}, and so its own optimum" if OPTIMAL in names else note))
         if OPTIMAL in names:
             grid.append((OPTIMAL, setting))
             choices.append(choices[names.index(OPTIMAL)])
@@ -114,7 +115,8 @@ def compare_over_time(
     where = Workers(backend, workers, address) if is_parallel else None
     by_policy = run_seeds(firsts, range(seed, seed + seeds), where, progress)
     if len(by_policy[0]) < seeds:
-        warnings.append("the seed has no effect on these runs, so only the first seed was run")
+        text = "the seed has no effect on these runs, so only the first seed was run"
+        warnings.append(input_warning(text, code=InputCode.UNUSED_OPTION))
     results = [[(outcome.sample, outcome.whole) for outcome in outcomes] for outcomes in by_policy]
     found = compared(read, results, tuple(outcome.sample.seed for outcome in by_policy[0]), warnings, reads)
     labelled = tuple(_labelled(policy, own) for policy, (_, own) in zip(found.policies, grid, strict=True))

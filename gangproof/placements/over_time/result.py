@@ -18,6 +18,7 @@ from gangproof.placements.over_time.answer import over_time_document
 from gangproof.placements.simulate.json import OVER_TIME
 from gangproof.placements.simulate.result import Simulated
 from gangproof.placements.simulate.rows import row_of_run, rows_of_jobs, rows_of_queues
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster
 from reference.cluster.features import LIMITING, RULES, Feature, features
 from reference.simulation import Metrics
@@ -114,7 +115,7 @@ class ComparedOverTime(AboutCluster):
     """Whether ``optimal`` proved its schedule for every seed. None if it is not among the policies."""
     snapshot: Cluster = field(repr=False)
     caveats: tuple[Caveat, ...]
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     skipped_rows: int
 
     document = over_time_document
@@ -190,7 +191,7 @@ def compared(
     read: SimulationInput,
     by_policy: Sequence[Sequence[Result]],
     seeds: tuple[int, ...],
-    warnings: list[str],
+    warnings: list[Diagnostic],
     inputs: Sequence[SimulationInput] = (),
 ) -> ComparedOverTime:
     """Return the comparison, from the results of each policy in the order of ``seeds``.

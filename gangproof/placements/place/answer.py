@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Details, Duration, Headline, Lines, Table, Timed
-from gangproof.output.json_views import At, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.output.text import percent
 from gangproof.placements.json import MOVE, PHASE, SNAPSHOT, SOLUTION, SnapshotSummary, owned_pending, summarise
 from gangproof.placements.launches.answer import best_launches_summary, doubt_notes
@@ -97,6 +97,7 @@ PLACE = View(
     With doubts, status holds only for the input as it was read.""",
     SOLUTION,
     "launched launches doubts refusals warnings release owners",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     At(_placed_snapshot, SNAPSHOT),
     pending=owned_pending,

@@ -19,6 +19,7 @@ from gangproof.output.rows import Row
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.place.answer import PLACE, place_document
 from gangproof.runtime.arguments import check_choice, check_limits, fields_of, names_of
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster, Placement
@@ -71,7 +72,7 @@ class Placed(solver_placement.Solution, AboutCluster):
 
     snapshot: Cluster = field(repr=False)
     """The whole input."""
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     launches: Launches | None = None
     """For Ray, the resources and the cost of the new nodes."""
     doubts: Mapping[str, str] = field(default_factory=dict)
@@ -116,7 +117,7 @@ def _place_demand(paths: Sequence[str], **options: Any) -> Placed:
             release=request.release,
             has_unapplied_manifests=files.has_unapplied_manifests,
         ),
-        warnings=tuple(map(str, files.warnings)),
+        warnings=files.warnings,
         launches=launches_of(request, decision, solution.cluster, solution.placement),
         doubts=doubts_about(request),
     )

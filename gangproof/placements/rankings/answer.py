@@ -8,7 +8,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
 from gangproof.output.document import Block, Code, Figure, Headline, Hint, Lines, Medium, Only, Section, Table
-from gangproof.output.json_views import View, each
+from gangproof.output.json_views import DIAGNOSTICS, View, each
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.losses import nothing_placed_hint
 from gangproof.placements.compare.answer.notes import caveat_paragraphs
@@ -168,6 +168,7 @@ RANKING = View(
     CPUs are in thousandths. ended_by is set if samples or worst cases are missing. doubts has the jobs about which the
     real scheduler may decide otherwise than its model, with the reason.""",
     "resource samples seed shapes fill ended_by doubts dropped_rules left_out caveats warnings release",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     policies=each("policies", _POLICY),
 )

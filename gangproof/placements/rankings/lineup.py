@@ -15,6 +15,7 @@ from gangproof.placements.compare.contenders import Row, configured, packers_bes
 from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut
 from gangproof.placements.compare.helpful_setting import candidates
 from gangproof.placements.rankings.emptying import emptied
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
 
@@ -28,7 +29,7 @@ class Lineup:
     dropped_rules: tuple[DroppedRule, ...]
     left_out: tuple[LeftOut, ...]
     caveats: Sequence[Caveat]
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
 
 
 def line_up(
@@ -44,7 +45,7 @@ def line_up(
     """
     rows: list[Row] = []
     caveats: list[Caveat] = []
-    warnings: list[str] = []
+    warnings: list[Diagnostic] = []
     common = emptied(loaded.cluster)
     for row in rows_of(chosen or [(own_policy or default_policy(common), {})], options, common):
         own = setups.of(row.policy, row.options)

@@ -15,6 +15,7 @@ from gangproof.output.rows import Row
 from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut
 from gangproof.placements.rankings.advice import is_clearly_positive
 from gangproof.placements.rankings.answer import RANKING, ranking_document
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster
 from reference.simulation.estimates import Estimate
 
@@ -126,7 +127,7 @@ class Ranking(AboutCluster):
     snapshot: Cluster = field(repr=False)
     dropped_rules: tuple[DroppedRule, ...]
     caveats: tuple[Caveat, ...]
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     doubts: Mapping[str, str] = field(default_factory=dict)
     """By shape, why the cluster's real scheduler may decide otherwise than its model."""
     left_out: tuple[LeftOut, ...] = ()

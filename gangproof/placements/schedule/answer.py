@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Duration, Headline, Lines, Table, Timed
-from gangproof.output.json_views import At, View
+from gangproof.output.json_views import DIAGNOSTICS, At, View
 from gangproof.output.text import counted
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owned_pending, summarise
 from gangproof.placements.wording.amounts import show_resources
@@ -108,6 +108,7 @@ SCHEDULE = View(
     At("placement", PLACEMENT),
     At(_snapshot, SNAPSHOT),
     "usage refusals seconds warnings after_timeouts doubts release owners violations",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     pending=owned_pending,
 )

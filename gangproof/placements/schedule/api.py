@@ -23,6 +23,7 @@ from gangproof.output.rows import Row
 from gangproof.placements.policy_grid import one_setting
 from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
 from gangproof.placements.schedule.ray_answer import Autoscaled
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems.one_run import run_scheduler
@@ -47,7 +48,7 @@ class Scheduled(ScheduleResult, AboutCluster):
     """The whole input."""
     refusals: tuple[Violation, ...]
     seconds: float
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     after_timeouts: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """The admitted gangs that start only after a timeout, each with the gangs that time out first."""
     doubts: Mapping[str, str] = field(default_factory=dict)
@@ -179,7 +180,7 @@ def _autoscale(paths: Sequence[str], options: Mapping[str, object] | None) -> Au
     request, files = load_request(paths)
     started = time.monotonic()
     reply = ray.schedule(request)
-    seconds, warnings = time.monotonic() - started, tuple(map(str, files.warnings))
+    seconds, warnings = time.monotonic() - started, files.warnings
     caveats = (*files.caveats, *release_caveats(request, reply))
     return Autoscaled(
         reply=reply,

@@ -12,6 +12,7 @@ from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Duration, Headline, Hint, Table, Timed
 from gangproof.output.rows import Row
 from gangproof.placements.wording.placement import UNKNOWN_OPENING, caveat_list, release_line, validation_line
+from gangproof.runtime.diagnostic import Diagnostic, DiagnosticJson, diagnostics_json
 from reference.cluster import Caveat
 from reference.cluster.reasons import CaveatCode
 from reference.schedulers.ray.dynamics import request_name
@@ -36,6 +37,7 @@ class RayAnswer(ReplyJson):
     policy: Literal["ray"]
     seconds: float
     warnings: Sequence[str]
+    diagnostics: list[DiagnosticJson]
     caveats: Sequence[Caveat]
     release: Release | None
     has_unapplied_manifests: bool
@@ -47,6 +49,7 @@ def _json(result: Autoscaled) -> RayAnswer:
         **reply_json(result.reply),
         "seconds": round(result.seconds, 3),
         "warnings": result.warnings,
+        "diagnostics": diagnostics_json(result.warnings),
         "caveats": result.caveats,
         "release": result.release,
         "has_unapplied_manifests": result.has_unapplied_manifests,
@@ -59,7 +62,7 @@ class Autoscaled(Answer):
 
     reply: SchedulingReply
     seconds: float
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     caveats: tuple[Caveat, ...]
     release: Release | None = None
     has_unapplied_manifests: bool = False

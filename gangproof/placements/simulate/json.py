@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from gangproof.output.json_views import At, View, Writer, each
+from gangproof.output.json_views import DIAGNOSTICS, At, View, Writer, each
 from gangproof.placements.wording.placement import VALIDATION_KEY
 from reference.simulation import Run
 from reference.simulation.jobs import JobState, TrackedJob
@@ -72,6 +72,7 @@ SIMULATION = View(
     "policy order strict options seed",
     At("run.metrics", _METRICS),
     "seconds caveats warnings release owners skipped_rows doubts status gap violations has_drawn_ties",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     completion_bound_ms="completion_bound",
     jobs=each("run.jobs", _job),
@@ -109,6 +110,7 @@ OVER_TIME = View(
     "ComparisonOverTime",
     "Several policies or seeds on the same jobs. Times are in milliseconds, and an undefined metric is null.",
     "seeds status caveats warnings release owners skipped_rows doubts violations",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     completion_bound_ms="completion_bound",
     policies=each("policies", _POLICY),

@@ -15,6 +15,7 @@ from gangproof.placements.simulate.answer import simulation_document
 from gangproof.placements.simulate.choice import OPTIMAL
 from gangproof.placements.simulate.json import SIMULATION
 from gangproof.placements.simulate.rows import rows_of_jobs, rows_of_queues
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster
 from reference.simulation import Run
 
@@ -31,7 +32,7 @@ class Simulated(AboutCluster):
     seed: int
     seconds: float
     caveats: tuple[Caveat, ...]
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     skipped_rows: int = 0
     """The rows of the trace that cannot be jobs."""
     completion_bound: Fraction | None = None

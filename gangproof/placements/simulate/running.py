@@ -14,7 +14,7 @@ from gangproof.placements.simulate.choice import Choice, knows_durations
 from gangproof.placements.simulate.needs_model import starts_from_snapshot
 from gangproof.placements.simulate.result import Simulated
 from gangproof.placements.simulate.start import Start, start_of
-from reference.errors import sample
+from reference.errors import InputCode, input_warning, sample
 from reference.external.runs import monitored
 from reference.framework import Policy, get_policy
 from reference.framework.findings import as_caveats
@@ -50,11 +50,13 @@ def run_policy(
     if not knows_durations(policy):  # for `optimal`, the start is the search, whose time must count
         began = time.monotonic()
 
-    warnings = [*read.warnings, *start.dropped, *trace_warnings(start.reduced, start.workload, settings)]
+    dropped = (input_warning(text, code=InputCode.CAVEAT, is_doubt=True) for text in start.dropped)
+    warnings = [*read.warnings, *dropped, *trace_warnings(start.reduced, start.workload, settings)]
     withheld = _impossible_jobs(read, start)
     if withheld:
         text = f"{len(withheld):,} of {len(start.workload.jobs):,} jobs do not fit even on the idle nodes"
-        warnings.append(f"{text}, and are kept from the policy so that they block no other: {sample(withheld, 3)}")
+        text += f", and are kept from the policy so that they block no other: {sample(withheld, 3)}"
+        warnings.append(input_warning(text, code=InputCode.MISFIT))
 
     autoscaler = RayAutoscaler(settings.autoscaler) if settings.autoscaler else None
     ties = SeededTies(seed)

@@ -8,7 +8,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Headline, Hint, Table
-from gangproof.output.json_views import At, View
+from gangproof.output.json_views import DIAGNOSTICS, At, View
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.regrets import weight_text
 from gangproof.placements.json import native_cluster
@@ -77,6 +77,7 @@ WORST_CASE = View(
     If tie_seed is set, the policy needs it as an option to repeat the loss.""",
     "policy resource loss weight mean_loss samples steps is_out_of_time seed tie_seed",
     "doubts caveats warnings release",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     cluster=At("cluster", native_cluster),
 )

@@ -26,6 +26,7 @@ from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.placements.worst_case.answer import WORST_CASE, worst_case_document
 from gangproof.runtime.arguments import StrPath, with_checked_limits
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import Status, shows_progress
@@ -61,7 +62,7 @@ class WorstCase(AboutCluster):
     seed: int
     snapshot: Cluster = field(repr=False)
     caveats: tuple[Caveat, ...]
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     resource: str | None = None
     """Under the objective ``amount``, the losses and ``weight`` are amounts of this resource, in base units."""
     tie_seed: int | None = None

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Section
-from gangproof.output.json_views import At, View, each, texts
+from gangproof.output.json_views import DIAGNOSTICS, At, View, each, texts
 from gangproof.output.rows import Row
 from gangproof.output.text import counted
 from gangproof.placements.wording.placement import VALIDATION_KEY, validation_line
 from gangproof.review.lint.rules import SOURCES, Finding
-from reference.errors import InputWarning
+from gangproof.runtime.diagnostic import Diagnostic
 
 
 def _source(finding: Finding) -> str:
@@ -29,6 +29,7 @@ FINDING = View(
 LINT = View(
     "LintAnswer",
     "Gangs that cannot be admitted or that can deadlock.",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     findings=each("findings", FINDING),
     warnings=At("warnings", texts),
@@ -40,7 +41,7 @@ class Linted(Answer):
     """The findings, and the other warnings from reading the input."""
 
     findings: tuple[Finding, ...]
-    warnings: tuple[InputWarning, ...]
+    warnings: tuple[Diagnostic, ...]
     display_names: Mapping[str, str] = field(default_factory=dict, repr=False)
     """The owners that text shows in place of generated names."""
     has_unapplied_manifests: bool = field(default=False, kw_only=True, repr=False)

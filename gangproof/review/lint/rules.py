@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import (
     PODS,
     Application,
@@ -74,8 +75,12 @@ class Finding:
 
 def cluster_findings(result: LoadResult, file: str) -> tuple[Finding, ...]:
     """Check a loaded cluster. ``file`` is the location of findings that have no better one."""
-    faults = (Finding(Rule.OBJECT, (str(Place(w.file or file, w.line, w.where)),), w.text) for w in result.findings)
+    faults = (Finding(Rule.OBJECT, (_location(fault, file),), fault.message) for fault in result.findings)
     return (*_Linter(result.cluster, result.places, file).findings(), *faults)
+
+
+def _location(fault: Diagnostic, file: str) -> str:
+    return str(Place(fault.place.file or file, fault.place.line, "")) if fault.place else file
 
 
 def ray_findings(nodes: RayNodes) -> Iterator[Finding]:

@@ -36,6 +36,7 @@ from gangproof.review.causes import outlook_row
 from gangproof.review.pending.answer import pending_document
 from gangproof.review.pending.json import PENDING
 from gangproof.runtime.arguments import with_checked_limits
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems.ray.demand import RayAnalysis
@@ -67,7 +68,7 @@ class PendingReport(Answer):
     """The nodes that Ray's autoscaler launches, by type."""
     message: str = ""
     """The real scheduler's last message about a gang that the policy admits."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     last_reported: tuple[tuple[str, str], ...] = ()
     """Each starting gang that has such a message, with the message. The prediction may contradict it."""
     release: Release | None = None
@@ -170,7 +171,7 @@ def _about_ray(files: Input, gang: str | None, time_limit: float) -> PendingRepo
     return replace(
         report,
         caveats=(*read.caveats, *report.caveats),
-        warnings=tuple(map(str, read.warnings)),
+        warnings=read.warnings,
         release=release_of(RAY, request.release),
         has_unapplied_manifests=read.has_unapplied_manifests,
     )

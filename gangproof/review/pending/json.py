@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from gangproof.output.json_views import At, Key, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, Key, View, each
 from gangproof.placements.json import PendingJson, pending_json
 from gangproof.placements.wording.placement import VALIDATION_KEY
 from reference.cluster import Assignment
@@ -106,6 +106,7 @@ _PENDING_KEYS = (
     At("explanation", _EXPLANATION),  # it has no key of its own, so its keys join these
     Key("caveats", "What is not known or not modelled, and could change an answer."),
     Key("warnings", "What was assumed or skipped while reading the input."),
+    DIAGNOSTICS,
     VALIDATION_KEY,
     Key("release", "The running and the modelled release of the scheduler."),
     Key("owner", "The owner of the gang that was asked about."),

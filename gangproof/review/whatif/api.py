@@ -37,7 +37,7 @@ from gangproof.runtime.progress import shows_progress
 from reference.cluster import Cluster
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model
-from reference.errors import InputError, sample
+from reference.errors import InputCode, InputError, input_warning, sample
 from reference.manifests import System
 from reference.parsing.pipes import pipes_read_once
 
@@ -121,9 +121,11 @@ def what_if(
         from gangproof.review.page import render
 
         write_text(Path(output), render(comparison.after, comparison), OutputKind.PAGE)
-    warnings = tuple(map(str, found.after.collection.notices.result()))
+    warnings = found.after.collection.notices.result()
     if unused := known.unmatched():
-        warnings += (f"{durations}: no workload matches {sample(unused)}",)
+        warnings += (
+            input_warning(f"no workload matches {sample(unused)}", str(durations), code=InputCode.UNUSED_OPTION),
+        )
     return replace(
         result,
         gangs=tuple(answers),
@@ -151,8 +153,7 @@ def _snapshot(inputs: Sequence[str], system: str | None, *, only_submits: bool) 
         source = Documents.parse(inputs)
         if not source.has_settings:
             loaded = load_manifests(inputs, system=system)
-            for warning in loaded.warnings:
-                source.collection.notices.add_general(str(warning))
+            source.collection.notices.extend(loaded.warnings)
             return Source(source.collection, source.paths, loaded.cluster)
         if not (only_submits and source.collection.nodes):
             source = source.assembled(System(system) if system else None)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.output.json_views import At, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.placements.compare.stranding_json import ADVISED_PLAN
 from gangproof.placements.json import MOVE
 from gangproof.placements.wording.placement import VALIDATION_KEY
@@ -78,6 +78,7 @@ WHAT_IF = View(
     "What follows from the supposed changes. changes compares the reviews before and after, if the cluster changes.",
     "supposed policy delays requeued lost may_be_lost refusing_budgets delaying_budgets unanswered caveats warnings "
     "release owners loops",
+    DIAGNOSTICS,
     VALIDATION_KEY,
     gangs=each("gangs", _GANG),
     changes=_changes,

@@ -15,6 +15,7 @@ from gangproof.review.causes import outlook_row
 from gangproof.review.whatif.answer import what_if_document
 from gangproof.review.whatif.json import WHAT_IF
 from gangproof.review.whatif.timing import Prerequisites, StartTime
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Caveat, Cluster, Move
 
@@ -86,7 +87,7 @@ class WhatIf(AboutCluster):
     """The work on drained nodes whose pods are created again, and the drained or evicted work whose pods are not."""
     comparison: Changes | None
     caveats: tuple[Caveat, ...]
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
     unanswered: tuple[str, ...] = ()
     """New objects that may have pods without an answer: those of another scheduler, or of a kind that is not read."""
     has_manifests: bool = True

@@ -53,7 +53,7 @@ class Index:
         in_file = (obj for obj in self.objects() if obj.field.document.file == error.file)
         around = [obj for obj in in_file if error.where.startswith(obj.field.where)]
         # Paths repeat between JSON values in a row, and "document 1" is a prefix of "document 10".
-        before = [obj for obj in around if (obj.field.warning("").line or 0) <= (error.line or 0)]
+        before = [obj for obj in around if (obj.field.place().line or 0) <= (error.line or 0)]
         return max(before, key=lambda obj: obj.number, default=None)
 
     def of(self, group: str, *kinds: str) -> list[Object]:

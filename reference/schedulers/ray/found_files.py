@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat
-from reference.errors import InputWarning
 from reference.manifests.core.templates import at
 from reference.manifests.notices import Notices
 from reference.manifests.schemas.mistakes import Mistake
@@ -69,7 +69,7 @@ class RayFiles:
         return frozenset(parts)
 
     @property
-    def warnings(self) -> tuple[InputWarning, ...]:
+    def warnings(self) -> tuple[Diagnostic, ...]:
         """The fields that were ignored, and the assumptions made."""
         return self.notices.result()
 

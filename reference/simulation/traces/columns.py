@@ -20,8 +20,16 @@ from reference.manifests.openb import GPU, MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces import values
 from reference.simulation.traces.gpu_models import GpuModels
-from reference.simulation.traces.rows import NO_REQUEST, Row, Submission, Trace, convert, whole_row
-from reference.simulation.traces.values import MEMORY_UNITS, PROCESSOR_UNITS, TIME_UNITS, NoJob, Unreadable
+from reference.simulation.traces.rows import Row, Submission, Trace, convert, whole_row
+from reference.simulation.traces.values import (
+    MEMORY_UNITS,
+    PROCESSOR_UNITS,
+    TIME_UNITS,
+    NoDuration,
+    NoJob,
+    NoRequest,
+    Unreadable,
+)
 
 _INSTANTS: Final = ("arrival", "start", "end")
 PER_MEMBER: Final = {"cpus": PROCESSOR_UNITS, "gpus": PROCESSOR_UNITS, "memory": MEMORY_UNITS}
@@ -34,7 +42,6 @@ FIELDS: Final[Mapping[str, Collection[str]]] = {
     **dict.fromkeys(("name", "queue", "priority", "weight", *_OF_PODS), ("",)),
 }
 """The fields of a job, and the units that each may have."""
-_NO_DURATION: Final = "its duration is 0"
 
 
 class Column(NamedTuple):
@@ -118,7 +125,7 @@ def read_layout(
                 layout.prepare(row)
             return _submission(row, layout.columns, gangs)
         except NoJob as error:
-            if layout.has_only_jobs and error.cause != _NO_DURATION:
+            if layout.has_only_jobs and not isinstance(error, NoDuration):
                 raise error.as_unreadable() from None
             raise
 
@@ -159,12 +166,12 @@ def _submission(row: Row, columns: Mapping[str, Column], gangs: _Gangs) -> Submi
     else:
         duration = instant("end") - instant("start")
     if duration < 1:
-        raise NoJob("it ends before it starts" if duration else _NO_DURATION)
+        raise NoJob("it ends before it starts") if duration else NoDuration()
     try:
         arrival = instant("arrival") if "arrival" in columns else 0
         groups = gangs.of(row, cells)
     except NoJob as error:  # the job has run, so it has taken room
-        raise (error if error.cause == NO_REQUEST else error.as_unreadable()) from None
+        raise error.as_unreadable() from None
     return Submission(
         name=cells.get("name"),
         task_groups=groups,
@@ -212,7 +219,7 @@ class _Gangs:
                 asked[name] = values.amount(cells[name], column.name, units[column.unit])
         others = {name: values.amount(row[own.column], own.column, own.unit) for name, own in layout.requests.items()}
         if not (any(asked.values()) or any(others.values()) or layout.has_only_jobs):
-            raise NoJob(NO_REQUEST)
+            raise NoRequest
 
         members = self._members(cells, asked)
         cpu, gpu, memory = (asked[name] + asked[f"total_{name}"] // members for name in PER_MEMBER)

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Cluster, Node, Resources
 from reference.cluster.cards import device_resources
 from reference.cluster.node import DEVICE
-from reference.errors import sample
+from reference.errors import InputCode, input_warning, sample
 from reference.framework.fragmentation import gpu_resource
 from reference.simulation import Settings
 from reference.simulation.engine import is_oversized
@@ -23,16 +24,17 @@ class WithCards(NamedTuple):
     cluster: Cluster
     workload: Workload
     settings: Settings
-    warnings: tuple[str, ...]
+    warnings: tuple[Diagnostic, ...]
 
 
-def size_warnings(cluster: Cluster, workload: Workload) -> Iterator[str]:
+def size_warnings(cluster: Cluster, workload: Workload) -> Iterator[Diagnostic]:
     """Warn about pods that are larger than every node. The usual cause is a wrong unit."""
     capacities = {node.capacity for node in cluster.nodes}
     offered = {name for each in capacities for name in each}
     too_large = {id(app.task_groups) for app in workload.gangs() if is_oversized(app, capacities, offered)}
     if names := [job.name for job in workload.jobs if id(job.application.task_groups) in too_large]:
-        yield f"{len(names):,} of {len(workload.jobs):,} jobs have a pod larger than any node: {sample(names, 3)}"
+        text = f"{len(names):,} of {len(workload.jobs):,} jobs have a pod larger than any node: {sample(names, 3)}"
+        yield input_warning(text, code=InputCode.MISFIT)
 
 
 def with_cards(cluster: Cluster, trace: Trace, settings: Settings) -> WithCards:
@@ -65,7 +67,7 @@ def with_cards(cluster: Cluster, trace: Trace, settings: Settings) -> WithCards:
         cluster=replace(cluster, nodes=tuple(map(with_devices, cluster.nodes))),
         workload=replace(workload, node_changes=changes),
         settings=settings,
-        warnings=(pooled,) if _is_pooled(nodes, shared - by_card) else (),
+        warnings=(input_warning(pooled),) if _is_pooled(nodes, shared - by_card) else (),
     )
 
 
@@ -73,7 +75,7 @@ def _is_pooled(nodes: list[Node], names: set[str]) -> bool:
     return any(node.capacity.amount(name) > DEVICE for node in nodes for name in names)
 
 
-def trace_warnings(cluster: Cluster, workload: Workload, settings: Settings) -> list[str]:
+def trace_warnings(cluster: Cluster, workload: Workload, settings: Settings) -> list[Diagnostic]:
     """Warn about resources and labels that jobs need and no node has. The usual cause is a misspelt column."""
     kinds = settings.autoscaler.node_types if settings.autoscaler else ()
     nodes = [*cluster.nodes, *(change.node for change in workload.node_changes if change.node)]
@@ -95,4 +97,4 @@ def trace_warnings(cluster: Cluster, workload: Workload, settings: Settings) -> 
     ]
     if settings.autoscaler and keys:
         warnings.append("the autoscaler ignores required topology: a gang may wait for nodes of one domain")
-    return warnings
+    return [input_warning(text, code=InputCode.MISFIT) for text in warnings]

@@ -11,7 +11,7 @@ from typing import Final
 from reference.cluster import MEMORY, Caveat, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.amounts import exact
 from reference.cluster.node import DEVICE
-from reference.errors import InputError, InputWarning, series
+from reference.errors import InputError, input_warning, series
 from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
@@ -122,7 +122,7 @@ def without_other_resources(trace: Trace, cluster: Cluster, file: str, of_nodes:
     note = f"ignoring the requests for {_names(others)}, which the nodes do not name"
     if skipped := len(trace.workload.jobs) - len(jobs):
         note += f"; skipped {skipped:,} of {len(trace.workload.jobs):,} jobs that ask for nothing else"
-    warnings = (*trace.warnings, InputWarning(note, file))
+    warnings = (*trace.warnings, input_warning(note, file))
     workload = replace(trace.workload, jobs=jobs)
     return replace(trace, workload=workload, warnings=warnings, skipped=trace.skipped + skipped, root=None, lines=())
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from reference.cluster import Cluster
-from reference.errors import InputError, InputWarning, sample
+from reference.errors import InputError, input_warning, sample
 from reference.parsing import harmless_columns
 from reference.parsing.archives import is_archive, members
 from reference.parsing.document import ManifestError
@@ -89,7 +89,7 @@ def parse_trace(
         large = [node for node in cluster.nodes if request.fits_in(node.capacity)]
         if large and not any(node.admits(rules) for node in large):
             text = f"{app.name} cannot start: its tolerations and selectors exclude every node that is large enough"
-            return replace(trace, warnings=(*trace.warnings, InputWarning(text, file)))
+            return replace(trace, warnings=(*trace.warnings, input_warning(text, file)))
     return trace
 
 

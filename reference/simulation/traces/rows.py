@@ -7,17 +7,17 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Application, Caveat, Cluster, Effect, TaskGroup
-from reference.errors import InputError, InputWarning, shorten
+from reference.errors import InputError, input_warning, shorten
 from reference.parsing.document import Field
 from reference.parsing.unread_columns import unread_caveat
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
-from reference.simulation.traces.values import Ambiguous, NoJob, Unreadable, refuse_grouped_digits
+from reference.simulation.traces.values import Ambiguous, NoJob, NoRequest, Unreadable, refuse_grouped_digits
 from reference.simulation.workload import Job, Problem, Workload
 
 Row = dict[str, str]
 UNREADABLE_ROWS: Final = "unreadable rows"
-NO_REQUEST: Final = "it asks for no resources"
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +39,7 @@ class Trace:
     """A workload and its warnings. ``root`` (JSON) and ``lines`` (a table) give the positions for errors."""
 
     workload: Workload
-    warnings: tuple[InputWarning, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     root: Field | None = None
     skipped: int = 0
     """The number of rows that cannot be jobs."""
@@ -63,9 +63,9 @@ class Trace:
 
     def with_warning(self, text: str, file: str) -> Trace:
         """Return the same with one more warning."""
-        return replace(self, warnings=(*self.warnings, InputWarning(text, file)))
+        return replace(self, warnings=(*self.warnings, input_warning(text, file)))
 
-    def with_doubts(self, warnings: Sequence[InputWarning]) -> Trace:
+    def with_doubts(self, warnings: Sequence[Diagnostic]) -> Trace:
         """Return the same with these warnings about columns, which put every job in doubt."""
         caveats = (*self.caveats, *map(unread_caveat, warnings))
         return replace(self, warnings=(*self.warnings, *warnings), caveats=caveats)
@@ -73,7 +73,7 @@ class Trace:
     def with_assumption(self, text: str, file: str) -> Trace:
         """Return the same with a way in which the jobs differ from those of the log. The answer lists it."""
         caveat = Caveat("trace", text, effects=Effect.NONE)
-        return replace(self.with_warning(text, file), caveats=(*self.caveats, caveat))
+        return replace(self, warnings=(*self.warnings, caveat.as_warning(file)), caveats=(*self.caveats, caveat))
 
 
 class Skipped:
@@ -88,14 +88,14 @@ class Skipped:
     def add(self, line: int, error: NoJob) -> None:
         """Count a row. Raises InputError if it must not be skipped."""
         text = error.cause if error.example is None else f"{error.cause} (found {shorten(error.example)!r})"
-        if isinstance(error, Ambiguous) or not (self._is_log or error.cause == NO_REQUEST):
+        if isinstance(error, Ambiguous) or not (self._is_log or isinstance(error, NoRequest)):
             raise InputError(text, "", self._file, line) from None
         if isinstance(error, Unreadable):
             self._unreadable.add(error.cause)
         self.causes[error.cause] += 1
         self._first.setdefault(error.cause, (line, text))
 
-    def warnings(self, jobs: int) -> tuple[InputWarning, ...]:
+    def warnings(self, jobs: int) -> tuple[Diagnostic, ...]:
         """Return a warning for each cause. Raises InputError if no row was a job."""
         if self.causes and not jobs:
             [(commonest, _)] = self.causes.most_common(1)
@@ -108,10 +108,10 @@ class Skipped:
         texts = (str(self._warning(cause, jobs)) for cause in self.causes if cause in self._unreadable)
         return tuple(Caveat(UNREADABLE_ROWS, text, is_about_input=True) for text in texts)
 
-    def _warning(self, cause: str, jobs: int) -> InputWarning:
+    def _warning(self, cause: str, jobs: int) -> Diagnostic:
         line, text = self._first[cause]
         share = f"{self.causes[cause]:,} of {jobs + self.causes.total():,} rows"
-        return InputWarning(f"skipped {share}, this one first: {text}", self._file, line)
+        return input_warning(f"skipped {share}, this one first: {text}", self._file, line, cause=text)
 
 
 def whole_row(record: Row | int, numbers: Iterable[str], delimiter: str) -> Row:
@@ -163,7 +163,7 @@ def convert[R](
         raise InputError("the table has no jobs", "", file, 1)
     if repeats:
         text = f"{len(repeats):,} of {len(found):,} jobs repeat an earlier name, this one first; each is a separate job"
-        warnings += (InputWarning(text, file, repeats[0]),)
+        warnings += (input_warning(text, file, repeats[0]),)
     if is_sorted:
         found = dict(sorted(found.items(), key=lambda each: each[1].arrival))
     start = min((job.arrival for job in found.values()), default=0) if has_dates else 0
@@ -172,7 +172,7 @@ def convert[R](
     tenants = {job.tenant for job in found.values() if job.tenant}
     unknown = {tenant for tenant in tenants if tenant.lower() not in named}
     if unknown and not keeps_queues and (len(tenants) > 1 or has_queue_rules(cluster)):
-        warnings += (InputWarning(unknown_queues_text(unknown, cluster), file),)
+        warnings += (input_warning(unknown_queues_text(unknown, cluster), file),)
     jobs = []
     for number, (name, job) in enumerate(found.items()):
         queue = (job.tenant if keeps_queues else named.get(job.tenant.lower())) or next(others)

@@ -10,8 +10,9 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Cluster
-from reference.errors import InputError, InputWarning, sample
+from reference.errors import InputError, input_warning, sample
 from reference.parsing import tables
 from reference.parsing.harmless_columns import OF_SACCT
 from reference.parsing.unread_columns import column_key, foreign_columns
@@ -105,7 +106,7 @@ def sacct_rows(file: str, text: str) -> Iterable[tuple[int, Row | int]]:
     return sacct_records(text, head, _NAMES) if is_unquoted else tables.records(file, text, head, _NAMES)
 
 
-def columns_beyond_sacct(file: str, text: str, harmless: Set[str]) -> list[InputWarning]:
+def columns_beyond_sacct(file: str, text: str, harmless: Set[str]) -> list[Diagnostic]:
     """Return a warning if someone has added a column that sacct does not print, and that is not ``harmless``."""
     return foreign_columns(file, find_header(text, _NAMES), {*map(column_key, _NAMES), *OF_SACCT, *harmless})
 
@@ -139,13 +140,13 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
         )
     for note in rows.notes():
         found = found.with_assumption(note, file)
-    found = found.with_doubts([InputWarning(text, file) for text in rows.lost_requests(harmless)])
+    found = found.with_doubts([input_warning(text, file) for text in rows.lost_requests(harmless)])
     found = found.with_doubts(columns_beyond_sacct(file, text, harmless))
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
 
 
-def _unapplied_constraints(expressions: Set[str], file: str) -> InputWarning:
-    return InputWarning(
+def _unapplied_constraints(expressions: Set[str], file: str) -> Diagnostic:
+    return input_warning(
         f"cannot tell which nodes satisfy the {_CONSTRAINTS} {sample(sorted(expressions), 3)}, so those jobs may run "
         f"on any node; give the nodes the label {FEATURES_LABEL}, or pass --column ignore={_CONSTRAINTS}",
         file,

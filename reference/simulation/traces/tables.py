@@ -18,7 +18,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import MEMORY, PODS, VCORE, Cluster
-from reference.errors import InputError, InputWarning, shorten
+from reference.errors import InputError, input_warning, shorten
 from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.manifests.openb import GPU
 from reference.manifests.quantity import base_name, is_gpu
@@ -298,7 +298,7 @@ def _with_wrong_units(found: Trace, table: _Table, layout: Layout, cluster: Clus
             continue
         if not layout.is_log:
             raise table.error(f"the column {column!r} {text}")
-        found = found.with_doubts([InputWarning(f"the column {column!r} {text}", table.file, table.head.line)])
+        found = found.with_doubts([input_warning(f"the column {column!r} {text}", table.file, table.head.line)])
     return found
 
 

@@ -73,6 +73,20 @@ class NoJob(Exception):
         return Unreadable(self.cause, self.example) if type(self) is NoJob else self
 
 
+class NoRequest(NoJob):
+    """A job that asks for nothing takes no room, so it may always be left out."""
+
+    def __init__(self) -> None:
+        super().__init__("it asks for no resources")
+
+
+class NoDuration(NoJob):
+    """A job that has not run took no room, so it may be left out of a log."""
+
+    def __init__(self) -> None:
+        super().__init__("its duration is 0")
+
+
 class Unreadable(NoJob):
     """A row may well be a job, but we cannot read it. An answer without it is in doubt."""
 

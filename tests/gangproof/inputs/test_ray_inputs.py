@@ -56,7 +56,7 @@ def test_two_versions_of_one_part_are_compared(name, folder):
 def test_a_reader_of_kubernetes_names_the_output_that_it_skips(folder):
     written(folder / "nodes.txt", [node(4)])
     loaded = gangproof.load(folder)
-    assert "status.txt" in {word.rstrip(",") for each in loaded.warnings for word in each.text.split()}
+    assert "status.txt" in {word.rstrip(",") for each in loaded.warnings for word in each.message.split()}
     assert "notes.txt" not in str(loaded.warnings)
     assert len(loaded.cluster.nodes) == 1
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from reference.errors import InputWarning
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.parsing.files import read_text
 from reference.parsing.roots import json_field
 from reference.schedulers.ray.arithmetic import DOUBLES, Arithmetic
@@ -21,7 +21,7 @@ def load(path: Path | str, arithmetic: Arithmetic = DOUBLES) -> SchedulingReques
 
 def load_files(
     paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES
-) -> tuple[SchedulingRequest, tuple[InputWarning, ...]]:
+) -> tuple[SchedulingRequest, tuple[Diagnostic, ...]]:
     """Return the request in some files, and the warnings of `load_request`."""
     request, files = load_request(paths, arithmetic)
     return request, files.warnings

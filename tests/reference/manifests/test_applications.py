@@ -206,7 +206,7 @@ def test_bound_pods_run_or_occupy(load_objects: Load) -> None:
 
 def test_a_pod_on_a_missing_node_is_a_finding(load_objects: Load) -> None:
     result = load_objects(node(), gang(), pod("web-0", "web", node="n9"))
-    assert [each.where for each in result.findings] == ["items[2].spec.nodeName"]
+    assert [each.place.where for each in result.findings] == ["items[2].spec.nodeName"]
     assert result.cluster.running == ()
 
 

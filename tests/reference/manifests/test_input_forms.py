@@ -111,7 +111,7 @@ def test_a_gitops_folder(write: Write, tmp_path: Path) -> None:
     result = load(tmp_path)
     assert result.cluster == expected
     assert [Path(each).name for each in result.sources] == ["cluster.yaml"]
-    assert any("2 Helm templates" in each.text for each in result.warnings)
+    assert any("2 Helm templates" in each.message for each in result.warnings)
     with pytest.raises(ManifestError, match=r"a\.yaml:3:.*template"):
         load([tmp_path, template])
 

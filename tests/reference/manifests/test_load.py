@@ -28,7 +28,7 @@ from reference.cluster import (
     TaskGroup,
     Toleration,
 )
-from reference.errors import InputError, InputWarning
+from reference.errors import InputError, input_warning
 from reference.manifests import LoadResult, ManifestError, load
 from tests.helpers.reference.objects import gang, group, groups, node, pod
 
@@ -126,7 +126,7 @@ def test_other_kinds_are_listed_in_one_warning(load_objects: Callable[..., LoadR
     kinds = ("Widget", "Gadget", "Widget", "FooList")
     others = [{"apiVersion": "example.com/v1", "kind": kind, "metadata": {"name": "x"}} for kind in kinds]
     result = load_objects(node(), gang(), *others)
-    [warning] = [each.text for each in result.warnings if "Gadget" in each.text]
+    [warning] = [each.message for each in result.warnings if "Gadget" in each.message]
     assert warning.endswith("Widget, Gadget, FooList")
 
 
@@ -186,9 +186,9 @@ def test_other_documents_are_skipped_in_a_directory(write: Write, tmp_path: Path
     write("objects.json", {"kind": "List", "items": [node(), gang()]})
     write("values.yaml", "replicas: 3\n")
     write("list.json", [1, 2])
-    [remark] = [w for w in load(tmp_path).warnings if "not a manifest" in w.text]
-    assert Path(remark.file).name == "list.json"
-    assert "1 more" in remark.text
+    [remark] = [w for w in load(tmp_path).warnings if "not a manifest" in w.message]
+    assert Path(remark.place.file).name == "list.json"
+    assert "1 more" in remark.message
 
 
 def test_a_file_above_the_limit_is_refused(write: Write) -> None:
@@ -205,8 +205,8 @@ def test_errors_are_plain_values() -> None:
     assert str(again) == str(error) == "f.yaml:3:4: x.y: found a\\nb, expected c"
     assert (again.file, again.line, again.column, again.where) == ("f.yaml", 3, 4, "x.y")
     assert str(InputError("1", "2", where="--seed")) == "--seed: found 1, expected 2"
-    assert str(InputWarning("dropped", "f", 3, "x")) == "f:3: x: dropped"
-    assert str(InputWarning("dropped")) == "dropped"
+    assert str(input_warning("dropped", "f", 3, "x")) == "f:3: x: dropped"
+    assert str(input_warning("dropped")) == "dropped"
 
 
 def test_messages_stay_on_one_line_with_any_name(

@@ -47,14 +47,14 @@ def test_capacity_stands_in_for_allocatable(load_objects: Callable[..., LoadResu
     described["status"] = {"capacity": described["status"]["allocatable"]}
     result = load_objects(described, gang())
     assert result.cluster.nodes[0].capacity["vcore"] == 8000
-    assert any("no allocatable" in w.text for w in result.warnings)
+    assert any("no allocatable" in w.message for w in result.warnings)
 
 
 def test_a_node_without_a_number_of_pods_is_remarked(load_objects: Callable[..., LoadResult]) -> None:
     result = load_objects(node(pods=None), node("n2", pods=None), gang())
     assert "pods" not in result.cluster.nodes[0].capacity
-    [remark] = [w for w in result.warnings if "does not limit pods" in w.text]
-    assert remark.text.endswith("(and 1 more like this)")
+    [remark] = [w for w in result.warnings if "does not limit pods" in w.message]
+    assert remark.message.endswith("(and 1 more like this)")
 
 
 REFUSED: list[tuple[dict[str, Any], str, str]] = [

@@ -54,7 +54,7 @@ def test_nodes_and_pods(write: Write, tmp_path: Path) -> None:
         assert group.constraints == Constraints(affinity_terms=terms)
         gpus = max(1, request.amount("gpu") // 1000)
         assert app.weight in range(3 * gpus, 5 * gpus + 1)
-    said = " ".join(w.text for w in result.warnings)
+    said = " ".join(w.message for w in result.warnings)
     assert "4 pods are grouped into 4 by seed 1" in said
     assert "each gets a whole GPU" in said
 
@@ -65,7 +65,7 @@ def test_shared_gpus_are_handed_out_by_device(write: Write, tmp_path: Path) -> N
     result = load(tmp_path, shared_gpus=True)
     assert [n.devices for n in result.cluster.nodes] == [("gpu",), ("gpu",), ()]
     assert [a.task_groups[0].min_resource.amount("gpu") for a in result.cluster.applications] == [1000, 8000, 460, 0]
-    assert "GPU" not in " ".join(w.text for w in result.warnings)
+    assert "GPU" not in " ".join(w.message for w in result.warnings)
     write("pods.csv", PODS.replace("8,1000,V100M32", "8,500,V100M32"))
     with pytest.raises(ManifestError, match="several GPUs"):
         load(tmp_path, shared_gpus=True)
@@ -104,7 +104,7 @@ def test_a_directory_of_alternatives(write: Write, tmp_path: Path) -> None:
     result = load(tmp_path)
     assert [Path(s).name for s in result.sources] == ["openb_node_list_gpu_node.csv", "openb_pod_list_default.csv"]
     assert result.cluster.nodes[2].labels == {"gpu-model": "T4"}
-    assert len([w for w in result.warnings if "using this list" in w.text]) == 2
+    assert len([w for w in result.warnings if "using this list" in w.message]) == 2
     named = load([tmp_path, tmp_path / "openb_pod_list_gpuspec33.csv.gz"])
     assert sum(a.members for a in named.cluster.applications) == 9
 
@@ -167,7 +167,7 @@ def test_other_tables_in_a_directory_are_skipped(write: Write, tmp_path: Path) -
     write("nodes.csv", NODES)
     write("pods.csv", PODS)
     write("zzz.csv", "a,b\n1,2\n")
-    assert any("not an openb node list" in w.text for w in load(tmp_path).warnings)
+    assert any("not an openb node list" in w.message for w in load(tmp_path).warnings)
 
 
 @pytest.mark.extended
@@ -178,7 +178,7 @@ def test_the_real_trace(large_data: Path) -> None:
     assert len(cluster.nodes) == 1213
     assert sum(n.capacity["gpu"] for n in cluster.nodes) == 6212 * 1000
     assert sum(a.members for a in cluster.applications) == 8152
-    assert any("(3078)" in w.text for w in result.warnings)
+    assert any("(3078)" in w.message for w in result.warnings)
     lists = [
         large_data / "openb" / name for name in ("openb_node_list_all_node.csv", "openb_pod_list_gpuspec33.csv.gz")
     ]

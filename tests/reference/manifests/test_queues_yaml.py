@@ -89,7 +89,7 @@ def test_every_setting(load_objects: Load) -> None:
 def test_a_missing_root_is_inserted(queues: str, names: list[str], load_objects: Load) -> None:
     result = read(load_objects, partition(queues))
     assert [q.name for q in result.cluster.queues] == names
-    assert any("root.root" in w.text for w in result.warnings) == ("root.root" in names)
+    assert any("root.root" in w.message for w in result.warnings) == ("root.root" in names)
 
 
 def test_nested_queues_may_be_named_root(load_objects: Load) -> None:
@@ -100,7 +100,7 @@ def test_several_partitions(load_objects: Load) -> None:
     text = partition("[{name: a}]", "- name: gpu\n  queues: [{name: b}]\n")
     result = read(load_objects, text)
     assert [q.name for q in result.cluster.queues] == ["root", "root.a"]
-    assert any("skipping partition 'gpu'" in w.text for w in result.warnings)
+    assert any("skipping partition 'gpu'" in w.message for w in result.warnings)
 
 
 def test_a_partition_without_a_name_is_the_default(load_objects: Load) -> None:
@@ -110,13 +110,13 @@ def test_a_partition_without_a_name_is_the_default(load_objects: Load) -> None:
 def test_no_queues_yaml(load_objects: Load) -> None:
     result = load_objects(node(), gang())
     assert [q.name for q in result.cluster.queues.leaves()] == ["root.default"]
-    assert any("no queues.yaml" in w.text for w in result.warnings)
+    assert any("no queues.yaml" in w.message for w in result.warnings)
 
 
 def test_a_max_of_zeros_is_no_limit(load_objects: Load) -> None:
     result = read(load_objects, root("[{name: a, resources: {max: {vcore: 0, memory: 0}}}]"))
     assert result.cluster.queues.root.children[0].maximum == NOTHING
-    assert any("every amount is 0" in w.text for w in result.warnings)
+    assert any("every amount is 0" in w.message for w in result.warnings)
 
 
 def test_one_zero_beside_another_limit_stays(load_objects: Load) -> None:
@@ -127,7 +127,7 @@ def test_one_zero_beside_another_limit_stays(load_objects: Load) -> None:
 def test_cpu_limits_nothing(load_objects: Load) -> None:
     result = read(load_objects, root("[{name: a, resources: {max: {cpu: 4}}}]"))
     assert result.cluster.queues.root.children[0].maximum == NOTHING
-    assert any("'vcore'" in w.text for w in result.warnings)
+    assert any("'vcore'" in w.message for w in result.warnings)
 
 
 def test_node_sort_policy(load_objects: Load) -> None:
@@ -148,7 +148,7 @@ def test_node_sort_policy(load_objects: Load) -> None:
 )
 def test_a_users_own_or_an_invalid_property_is_a_warning(stated: str, load_objects: Load) -> None:
     result = read(load_objects, root(f"[{{name: a, properties: {{{stated}}}}}]"))
-    assert [warning.line for warning in result.warnings] == [3]
+    assert [warning.place.line for warning in result.warnings] == [3]
     assert result.cluster == read(load_objects, root("[{name: a}]")).cluster
 
 
@@ -309,7 +309,7 @@ def test_the_configs_win_over_the_defaults(load_objects: Load) -> None:
     defaults = config_map("yunikorn-defaults", data={"queues.yaml": root("[{name: b}]")})
     result = load_objects(node(), defaults, config_map(data={"queues.yaml": QUEUES}), require_applications=False)
     assert result.cluster.queues.find("root.a")
-    assert any("using yunikorn-configs" in w.text for w in result.warnings)
+    assert any("using yunikorn-configs" in w.message for w in result.warnings)
 
 
 def test_two_configurations_are_refused(refuse: Refuse) -> None:

@@ -154,7 +154,7 @@ def test_an_edited_export_replaces_the_object_in_the_dump(is_first, write):
     result = load([*edited, dump] if is_first else [dump, *edited])
     assert result.cluster.queues.find("root.q").maximum["vcore"] == 5000
     assert result.cluster.nodes[0].schedulable
-    assert any("replaces" in each.text for each in result.warnings)
+    assert any("replaces" in each.message for each in result.warnings)
 
 
 @pytest.mark.parametrize(("parallelism", "has_caveat"), [(2, False), (5, True)])

@@ -205,7 +205,7 @@ def test_a_live_pod_that_cannot_be_read_costs_only_its_own_gang(load_objects):
 def test_an_error_carries_the_earlier_warnings(write):
     with pytest.raises(ManifestError) as caught:
         load(write("a.json", obj("example.com/v1", "SweepJob", "a")))
-    assert any("SweepJob" in each.text for each in caught.value.warnings)
+    assert any("SweepJob" in each.message for each in caught.value.warnings)
 
 
 @pytest.mark.parametrize(

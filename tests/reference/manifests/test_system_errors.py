@@ -186,7 +186,7 @@ def test_what_a_real_cluster_can_contain_is_answered(text, holds, findings, tmp_
     path.write_text(NODE + text, encoding="utf-8")
     result = load(path)
     assert [reason.code.name for reason in result.cluster.on_hold().values()] == holds
-    assert len([each for each in result.findings if each.line]) == findings
+    assert len([each for each in result.findings if each.place and each.place.line]) == findings
 
 
 CASES: list[dict[str, Any]] = yaml.safe_load((Path(__file__).parent / "data" / "systems" / "cases.yaml").read_text())

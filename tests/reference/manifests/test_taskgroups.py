@@ -81,8 +81,8 @@ def test_constraints_of_a_group(load_objects: Load) -> None:
 def test_an_unknown_key_is_named(load_objects: Load) -> None:
     result = load_objects(node(), gang(task_groups=groups(group(minReplicas=3))))
     assert result.cluster.applications[0].task_groups[0].constraints == Constraints()
-    [warning] = [w for w in result.warnings if "minReplicas" in w.text]
-    assert 'annotations["yunikorn.apache.org/task-groups"][0]' in warning.where
+    [warning] = [w for w in result.warnings if "minReplicas" in w.message]
+    assert 'annotations["yunikorn.apache.org/task-groups"][0]' in warning.place.where
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_vcore_in_a_group_is_thousandths(load_objects: Load) -> None:
     # the shim passes any name but cpu through Value(): a vcore of 2 reaches the core as two thousandths
     result = load_objects(node(), gang(task_groups=groups(group(resource={"vcore": "2"})), request={"cpu": "2m"}))
     assert result.cluster.applications[0].task_groups[0].min_resource == Resources({"vcore": 2})
-    assert any("millicores" in w.text for w in result.warnings)
+    assert any("millicores" in w.message for w in result.warnings)
 
 
 REFUSED = [
@@ -202,6 +202,6 @@ def test_scheduling_policy(
     result = load_objects(node(), gang(annotations=annotations))
     [app] = result.cluster.applications
     assert (app.style, app.placeholder_timeout_seconds) == (style, timeout)
-    remarks = [w.text for w in result.warnings if w.where.endswith('schedulingPolicyParameters"]')]
+    remarks = [w.message for w in result.warnings if w.place and w.place.where.endswith('schedulingPolicyParameters"]')]
     assert len(remarks) == (1 if warned else 0)
     assert not warned or warned in remarks[0]

@@ -105,7 +105,7 @@ def test_a_volcano_job_for_the_default_scheduler_is_no_gang(load_objects):
 )
 def test_one_bad_live_object_is_a_finding(bad, load_objects):
     result = load_objects(node(), stored(VOLCANO, "Queue", "default"), bad, volcano_job())
-    assert [each.where.partition(".")[0] for each in result.findings] == ["items[2]"]
+    assert [each.place.where.partition(".")[0] for each in result.findings] == ["items[2]"]
     assert [each.name for each in result.cluster.applications] == ["default/w"]
 
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof.output.answer import first_that_fits
 from gangproof.output.document import Block, Details, Heading, Headline, Lines
-from gangproof.output.notices import other_warnings, slips_of
+from gangproof.output.notices import likely_mistakes_of, other_warnings
 from gangproof.output.text import counted, to_text
 from gangproof.placements.compare.answer.details import GAP, WEIGHT, details, new_pods
 from gangproof.placements.compare.answer.metrics import compaction_table
@@ -59,10 +59,10 @@ def shown_warnings(report: ComparisonReport, *, verbose: bool = False) -> list[s
     warnings = other_warnings(report)
     if verbose or report.is_of_table or _warning_lines(warnings) <= _MAX_WARNING_LINES:
         return warnings
-    slips = slips_of(report)
-    if slips or _warning_lines(warnings[:1]) < _MAX_WARNING_LINES:
+    mistakes = likely_mistakes_of(report)
+    if mistakes or _warning_lines(warnings[:1]) < _MAX_WARNING_LINES:
         more = [f"{counted(len(warnings) - 1, 'more warning')}; --verbose lists all"] if len(warnings) > 1 else []
-        return [(slips or warnings)[0], *more]
+        return [(mistakes or warnings)[0], *more]
     return [f"{counted(len(warnings), 'warning')} about the input; --verbose lists all"]
 
 

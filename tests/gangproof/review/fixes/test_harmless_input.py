@@ -174,7 +174,7 @@ def test_a_field_that_the_api_server_drops_or_refuses_puts_the_start_in_doubt(pl
     places.get(place, container["resources"])[key] = {"disk": "none"}
     path = saved(tmp_path, [*NODES, stored(own) if is_live else own])
     assert list(gangproof.explain_pending(path).doubts) == ["default/x"]
-    assert [each for each in load(path).warnings if key in each.text]
+    assert [each for each in load(path).warnings if key in each.message]
 
 
 def test_a_newer_field_in_a_part_of_a_live_container_that_places_no_pod_is_no_doubt(tmp_path):

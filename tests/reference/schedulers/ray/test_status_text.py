@@ -80,7 +80,7 @@ def test_nodes_and_demand_are_read(release: str) -> None:
     (gang,) = request.gangs
     assert [(dict(r.bundle), r.anti_affinity) for r in gang.requests] == [({"GPU": n}, "_PG_pg0") for n in (2, 2, 1)]
     for said in ("counts launch requests", "inside placement groups", "no labels"):
-        assert any(said in each.text for each in warnings)
+        assert any(said in each.message for each in warnings)
     assert load_files([CLUSTER, TEXTS[release]], EXACT)[0].instances[3].available["CPU"] == 157_000
     assert run(["schedule", "--policy", "ray", str(CLUSTER), str(TEXTS[release])]) == 0
 

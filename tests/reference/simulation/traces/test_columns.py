@@ -31,9 +31,9 @@ def test_sacct_gives_the_jobs_that_have_ended(tmp_path, ending):
     assert (first.requested_ms, second.requested_ms, first.application.queue) == (172_800_000, None, "root.vcab")
     assert first.application.task_groups[0].min_resource["memory"] == 32_000 * 2**20
     *skipped, queue, types = trace.warnings
-    assert [each.line for each in skipped] == [3, 5, 6, 7]
-    assert " x" in queue.text
-    assert "a100, t4" in types.text
+    assert [each.place.line for each in skipped] == [3, 5, 6, 7]
+    assert " x" in queue.message
+    assert "a100, t4" in types.message
 
 
 def test_the_raw_columns_of_sacct_are_seconds_and_minutes(tmp_path):

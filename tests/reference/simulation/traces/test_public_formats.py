@@ -86,7 +86,7 @@ def test_jobs_are_read_and_other_rows_are_counted(tmp_path, text, expected, skip
     trace = read(tmp_path, pack(text.encode("latin-1")))
     assert jobs(trace) == expected
     assert trace.skipped == len(skipped)
-    assert [each.line for each in trace.warnings if each.line] == skipped
+    assert [each.place.line for each in trace.warnings if each.place and each.place.line] == skipped
 
 
 def test_a_tenant_goes_to_the_queue_of_its_name(tmp_path):
@@ -102,7 +102,7 @@ def test_a_spot_job_needs_its_model_and_has_its_priority(tmp_path):
         (False, 0),
     ]
     assert trace.has_cards
-    assert "A10" in trace.warnings[-1].text
+    assert "A10" in trace.warnings[-1].message
 
 
 def test_the_node_list_of_the_spot_trace_is_a_cluster(tmp_path):

@@ -87,7 +87,7 @@ def test_an_ignored_column_is_named_if_it_would_change_the_result(column, harmle
     first = 1, f"{harmless}|cpu=1"
     assert not sacct(f"{column}|AllocTRES", first, (2, f"{harmless}|cpu=1")).warnings
     (warning,) = sacct(f"{column}|AllocTRES", first, (2, f"{harmful}|cpu=1")).warnings
-    assert column in warning.text
+    assert column in warning.message
 
 
 @pytest.mark.parametrize(
