@@ -118,11 +118,6 @@ def shorten(text: str, limit: int = 120) -> str:
     return text if len(text) <= limit else text[: limit - 3] + "..."
 
 
-def plural(noun: str, count: int) -> str:
-    """Return the form of a regular noun for that many."""
-    return noun if count == 1 else f"{noun}s"
-
-
 def series(names: Iterable[str], limit: int = 5) -> str:
     """Like ``sample``, for use in a sentence: ``a, b and c``."""
     own = list(names)

@@ -9,16 +9,16 @@ from typing import Final
 from gangproof.analysis.conditions import Condition, ConditionCode, provided_that
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification.inventory import listed
+from gangproof.runtime.english import counted
 from reference.cluster import GangStatus, GangStyle, Reason, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Event, Model, State, Timer
-from reference.dynamics.deadlines import DEADLINE
+from reference.dynamics.scheduler import TimerKind
 
 ONE_BY_ONE: Final = "Its pods start one by one as running pods finish."
 AFTER_OTHERS: Final = "It starts after other gangs finish."
 _MAX_EVENTS: Final = 5
 _MAX_ORDER_LENGTH: Final = 160
-_PLACEHOLDER_TIMEOUT: Final = "placeholder timeout"
 _SHORT_TIMEOUT_SECONDS: Final = 3600
 """A snapshot does not show when work ends, but jobs often run for longer than this."""
 _NEXT_STEP: Final = {
@@ -46,8 +46,7 @@ def probably_holds(orders: int, gap: str, limit: str, *, is_probable: bool = Tru
 def probably(sentence: str, orders: int, limit: str, *, starts: bool = True, is_probable: bool = True) -> str:
     """Return the advice for an outlook that rests on some runs. Runs that end many jobs at once say little."""
     if not is_probable:
-        outcome = sentence[0].lower() + sentence[1:] if sentence.startswith(("It ", "Its ")) else sentence
-        return f"Unknown: {limit}, and there are too few sample runs to judge. In {tried(orders)}, {outcome}"
+        return f"Unknown: {limit}, and there are too few sample runs to judge. In {tried(orders)}: {sentence}"
     return f"Probably{'' if starts else ' not'}. {sentence} That is so in {tried(orders)}, but {limit}."
 
 
@@ -87,31 +86,31 @@ def condition(model: Model, state: State, subject: str = "") -> str:
 def after_harmless(timers: Sequence[Timer]) -> str:
     """Name the harmless timeouts that a gang waits for."""
     text = f"after {timeouts(timers)}."
-    return f"{text} No pod uses those placeholders." if timers[0].name == _PLACEHOLDER_TIMEOUT else text
+    return f"{text} No pod uses those placeholders." if timers[0].kind is TimerKind.PLACEHOLDER else text
 
 
 def before_timeout(timer: Timer) -> Condition:
     """Name a timeout of its own that a gang must beat."""
-    return Condition(ConditionCode.BEFORE_TIMEOUT, f"it gets its pods before its own {timer.name} ({duration(timer)})")
+    return Condition(ConditionCode.BEFORE_TIMEOUT, f"it gets its pods before its own {timer.kind} ({duration(timer)})")
 
 
 def timeout_risk(timer: Timer, style: GangStyle) -> str:
     """Say what a running timer is about to do to a gang that waits for other work."""
-    if timer.remaining > _SHORT_TIMEOUT_SECONDS or timer.name not in (DEADLINE, _PLACEHOLDER_TIMEOUT):
+    if timer.remaining > _SHORT_TIMEOUT_SECONDS or timer.kind not in (TimerKind.DEADLINE, TimerKind.PLACEHOLDER):
         return ""
-    outcome = "run below the minimum" if timer.name != DEADLINE and style is GangStyle.SOFT else "fail"
-    return f"will {outcome} unless other work ends before the {timer.name} ({timer.seconds} s)"
+    outcome = "run below the minimum" if timer.kind is not TimerKind.DEADLINE and style is GangStyle.SOFT else "fail"
+    return f"will {outcome} unless other work ends before the {timer.kind} ({timer.seconds} s)"
 
 
 def end_of_wait(timers: Sequence[Timer], style: GangStyle) -> str:
     """Say what its own timeout does to a gang that cannot start."""
     for own in timers:
-        if own.name == DEADLINE:
+        if own.kind is TimerKind.DEADLINE:
             return f"The wait ends when it fails at its deadline ({duration(own)})."
-        if own.name == _PLACEHOLDER_TIMEOUT and not own.is_harmless:
+        if own.kind is TimerKind.PLACEHOLDER and not own.is_harmless:
             if style is GangStyle.SOFT:
-                return f"After its {own.name} ({duration(own)}), the pods that fit run below its minimum (Soft)."
-            return f"The wait ends when it fails at its {own.name} ({duration(own)})."
+                return f"After its {own.kind} ({duration(own)}), the pods that fit run below its minimum (Soft)."
+            return f"The wait ends when it fails at its {own.kind} ({duration(own)})."
     return ""
 
 
@@ -188,7 +187,7 @@ def _events(state: State, moves: Collection[Event] = ()) -> list[str]:
     for (event, mover), steps in itertools.groupby(kept, lambda s: (s.event, s.gangs[0] if s.event in moves else "")):
         if mover:
             count = sum(len(step.nodes) or step.count for step in steps)
-            pods = f"{count} pods" if count > 1 else f"{count} pod"
+            pods = counted(count, "pod")
             texts.append(f"{mover} gets {pods} {'placed' if event is Event.BIND else 'created'}")
             continue
         names = list(dict.fromkeys(name for step in steps for name in step.gangs))
@@ -202,7 +201,7 @@ def _events(state: State, moves: Collection[Event] = ()) -> list[str]:
 def timeouts(timers: Sequence[Timer]) -> str:
     """Name the last of these timeouts, and all their gangs."""
     longest = max(timers, key=lambda each: each.remaining)
-    return f"the {longest.name} of {listed([each.gang for each in timers])} ({duration(longest)})"
+    return f"the {longest.kind} of {listed([each.gang for each in timers])} ({duration(longest)})"
 
 
 def duration(timer: Timer) -> str:
@@ -210,8 +209,3 @@ def duration(timer: Timer) -> str:
     return f"{timer.seconds} s" + (
         f", of which at most {timer.remaining} s remain" if timer.remaining < timer.seconds else ""
     )
-
-
-def capitalised(text: str) -> str:
-    """Start a sentence with a capital, unless it starts with a name."""
-    return text[:1].upper() + text[1:] if text.startswith(("it ", "eviction ")) else text

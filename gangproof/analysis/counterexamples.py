@@ -14,11 +14,11 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, prefixed, violation
 from gangproof.analysis.verification.results import Holding, Violation
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
+from gangproof.runtime.english import plural
 from reference.cluster import GangState, Reason, ReasonCode, total
 from reference.dynamics import Event, Gang, Model, State, Timer, variants
-from reference.dynamics.deadlines import DEADLINE
+from reference.dynamics.scheduler import TimerKind
 from reference.dynamics.workloads import SPARK
-from reference.errors import plural
 
 _FOREVER: Final = "can wait forever, even after all other work has finished"
 
@@ -60,7 +60,7 @@ def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budge
     """
     timers = sorted(analysis.model.timers(state), key=lambda each: (each.remaining, each.gang))
     runs, freed = DefaultRuns(analysis.model, budget.share(analysis.effort)), set[str]()
-    failing, candidates = {each.gang for each in timers if each.name == DEADLINE}, set(names)
+    failing, candidates = {each.gang for each in timers if each.kind is TimerKind.DEADLINE}, set(names)
     try:
         candidates = {name for name in names if analysis.alone(name, runs.budget).has_started(name)}
         for first in timers:
@@ -73,7 +73,7 @@ def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budge
         freed = candidates
     waiting = set(names) - freed - failing
     fates = (
-        (freed, f"may not start until a {timers[0].name} passes"),
+        (freed, f"may not start until a {timers[0].kind} passes"),
         (waiting, _FOREVER),
         (failing - freed, "can time out before starting"),
     )

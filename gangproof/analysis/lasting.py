@@ -31,8 +31,6 @@ _MAX_COPIES: Final = 12
 _MAX_STATES: Final = 2_000
 _LIKELY_STATES: Final = 400
 """Enough for the likely runs, which find nearly all violations."""
-UNREFUTED: Final = "no proof for any number of gangs was found, and no run against it"
-"""The summary of an UNKNOWN for which runs were searched. The other UNKNOWNs say why there was no such search."""
 
 
 def lasting(cluster: Cluster, results: Iterable[Result], *, time_limit: float = 5.0) -> tuple[Result, ...]:
@@ -75,7 +73,8 @@ class _Prover:
                 if self._arrivals.has_quota(self._arrivals.shapes[name] for name in copies):
                     return Result(question, Verdict.UNKNOWN, f"unless a ResourceQuota refuses them: {text}")
                 return Result(question, Verdict.VIOLATED, text, violations=(first,))
-        return Result(question, Verdict.UNKNOWN, UNREFUTED)
+        text = "no proof for any number of gangs was found, and no run against it"
+        return Result(question, Verdict.UNKNOWN, text, is_unrefuted=True)
 
     def _proof(self, question: Question) -> str:
         """Each proof needs the oracle's HOLDS for some copies, so that what it does not model is not overlooked."""

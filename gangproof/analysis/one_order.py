@@ -15,7 +15,7 @@ from gangproof.analysis.verification.parts import split
 from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, total
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model, Scheduler, State
-from reference.dynamics.deadlines import DEADLINE
+from reference.dynamics.scheduler import TimerKind
 from reference.dynamics.workloads import workloads_of
 from reference.errors import sample
 from reference.framework import PolicyRun
@@ -148,7 +148,7 @@ def partial_starts(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> It
 def failing_starts(model: Model, state: State, admitted: Collection[str]) -> Iterator[Caveat]:
     """Name the admitted gangs whose controller gives them up if their other pods stay pending."""
     for timer in model.timers(state):
-        if timer.name == DEADLINE and timer.gang in admitted:
+        if timer.kind is TimerKind.DEADLINE and timer.gang in admitted:
             text = f"{timer.gang} starts, but fails at its deadline unless its other pods start too ({timer.seconds} s)"
             yield Caveat.of(CaveatCode.POD_LOSS, text, timer.gang, effects=Effect.NONE)
 

@@ -14,7 +14,7 @@ from typing import Final
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Application, Queue, ReasonCode, Settings
 from reference.cluster.controller import Needs
-from reference.cluster.fewer_features import reduce_with_caveats
+from reference.cluster.fewer_features import SOLVER, reduce_with_caveats
 from reference.cluster.status import remainder
 from reference.dynamics import Model, State
 from reference.dynamics.other_outcomes import other_cycles
@@ -49,7 +49,7 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
     # The solver would enforce limits that the scheduler ignores.
     queues = cluster.queues.map(lambda queue: Queue(queue.name, children=queue.children, is_parent=queue.is_parent))
     cluster = replace(cluster, queues=queues, applications=(app,), statuses=(), settings=Settings())
-    cluster, _ = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "the solver")
+    cluster, _ = reduce_with_caveats(cluster, SUPPORTED_FEATURES, SOLVER)
     try:
         return solve(cluster, time_limit=_SOLVER_SECONDS, workers=1, fewest_nodes=False).bound > 0
     except ProblemTooLarge:

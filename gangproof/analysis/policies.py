@@ -9,7 +9,8 @@ from typing import Final
 from gangproof.analysis.conditions import Condition, ConditionCode
 from reference.cluster import Caveat, Cluster, Effect
 from reference.cluster.reasons import CaveatCode
-from reference.manifests.admission_policies import policies_named_in
+from reference.errors import series
+from reference.manifests.admission_policies import MAX_NAMED_POLICIES
 
 POLICY_CODES: Final = (CaveatCode.VALIDATING_POLICY, CaveatCode.MUTATING_POLICY)
 
@@ -49,10 +50,10 @@ def admission_conditions(caveats: Iterable[Caveat], what: str = "it") -> tuple[C
     """Return the conditions under which the policies among these caveats do no harm to ``what``."""
     texts = []
     for caveat in (caveat for caveat in caveats if caveat.code in POLICY_CODES):
-        names = policies_named_in(caveat)
+        names = series(caveat.names, MAX_NAMED_POLICIES)
         if not names:
             text = f"every {caveat.subject} admits {what}"
-        elif " " in names:
+        elif len(caveat.names) > 1:
             text = f"policies {names} admit {what}"
         else:
             text = f"policy {names} admits {what}"

@@ -41,8 +41,8 @@ def schemas() -> Iterator[tuple[Path, str]]:
         name, written = json_format.schema, _written_type(json_format.write, result)
         schema = msgspec.json.schema(written, schema_hook=_CUSTOM.__getitem__)
         if schema["$defs"].pop(Effect.__name__, None):  # answers leave out the effects of a caveat
-            del schema["$defs"]["Caveat"]["properties"]["effects"]
-            del schema["$defs"]["Caveat"]["properties"]["is_about_input"]
+            for internal in ("effects", "is_about_input", "names"):
+                del schema["$defs"]["Caveat"]["properties"][internal]
         if name == "sweep":
             for stored_only in ("changes", "wording", "release"):
                 del schema["$defs"]["Point"]["properties"][stored_only]

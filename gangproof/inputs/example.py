@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from gangproof.inputs.linked_pages import include_linked_pages
+from gangproof.runtime.english import capitalised
 from reference.errors import InputError
 from specs.registry import SOURCE_DESIGNS
 
@@ -49,7 +50,7 @@ def examples() -> dict[str, str]:
     for name, folder in _folders().items():
         heading = (folder / "README.md").read_text(encoding="utf-8").partition("\n")[0]
         title = heading.removeprefix("# ").removeprefix(f"{name}: ")
-        titles[name] = title[:1].upper() + title[1:]
+        titles[name] = capitalised(title)
     return titles
 
 

@@ -41,7 +41,8 @@ from gangproof.output.document import (
 )
 from gangproof.output.media import suited
 from gangproof.output.picture_width import narrow_pictures
-from gangproof.output.text import NO_BREAK, counted
+from gangproof.output.text import NO_BREAK
+from gangproof.runtime.english import counted
 from gangproof.runtime.version import __version__
 
 MAX_ROWS: Final = 20

@@ -9,12 +9,12 @@ The reader must still see both signs, and in each line the places where it begin
 from __future__ import annotations
 
 import itertools
-import textwrap
 from collections.abc import Sequence
 from os.path import commonprefix
 from typing import Final
 
 from gangproof.output.document import Patch
+from gangproof.runtime.english import wrap
 
 _MAX_LINES: Final = 12
 """Of each sign, in one declaration. Both then fit on a screen."""
@@ -75,4 +75,4 @@ def _from_difference(line: str, lines: Sequence[str]) -> str:
 
 def _wrapped(line: str, width: int) -> list[str]:
     indent = " " * (len(line) - len(line.lstrip()) + 4)
-    return textwrap.wrap(line, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+    return wrap(line, width, indent)

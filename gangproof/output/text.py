@@ -27,6 +27,8 @@ from gangproof.output.document import (
 from gangproof.output.media import suited
 from gangproof.output.patches import patch_text
 from gangproof.output.text_runs import constants_text, facts_text, steps_text
+from gangproof.runtime.english import counted as counted
+from gangproof.runtime.english import wrap
 from gangproof.runtime.streams import printable
 
 if TYPE_CHECKING:
@@ -120,13 +122,8 @@ def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
 def _wrap(text: str, width: int, indent: str = "") -> list[str]:
     """Break at spaces, but not before a percent sign."""
     joined = text.replace(" %", f"{NO_BREAK}%")
-    lines = textwrap.wrap(joined, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+    lines = wrap(joined, width, indent)
     return [line.replace(NO_BREAK, " ") for line in lines]
-
-
-def counted(number: int, noun: str, plural: str = "") -> str:
-    """Return ``1 state`` or ``1,200 states``."""
-    return f"{number:,} {noun if number == 1 else plural or noun + 's'}"
 
 
 def percent(value: Fraction) -> str:

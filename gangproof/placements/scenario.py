@@ -10,8 +10,8 @@ from gangproof.inputs.loading import paths_of
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Lines, Section
 from gangproof.output.json_views import View, each
-from gangproof.output.text import counted
 from gangproof.runtime.arguments import StrPath
+from gangproof.runtime.english import counted
 from gangproof.runtime.progress import shows_progress
 from reference.parsing.files import find_files
 from reference.scenarios import Outcome, load, run, systems

@@ -21,7 +21,6 @@ from gangproof.output.document import (
     Status,
     Table,
 )
-from gangproof.output.text import counted
 from gangproof.placements.wording.placement import caveat_lines, doubts_first, release_line, validation_line
 from gangproof.review.build import PROBLEM_CAVEATS, Review
 from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_words
@@ -34,6 +33,7 @@ from gangproof.review.loops import loops_clause
 from gangproof.review.problems import Problem, is_drawn, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.summary import cluster_in_words, headline, placement_summary
+from gangproof.runtime.english import counted, plural
 from reference.cluster import Cluster
 from reference.errors import one_line, series
 
@@ -206,7 +206,7 @@ def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[Block]:
 def _remark(result: Result, found: Sequence[Problem]) -> str:
     if numbers := [str(i) for i, each in enumerate(found, 1) if result.question in each.questions]:
         shown = [*numbers[:9], "..."] if len(numbers) > 9 else numbers
-        return f"{'problems' if len(numbers) > 1 else 'problem'} {', '.join(shown)}"
+        return f"{plural('problem', len(numbers))} {', '.join(shown)}"
     if result.likely:
         orders = counted(result.orders_tried, "order")
         if result.is_probable:

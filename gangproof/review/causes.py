@@ -8,7 +8,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.samples import PoolSamples
 from gangproof.output.rows import Row, number
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted, plural
 from reference.cluster import Reason, ReasonCode
 from reference.errors import series
 
@@ -69,7 +69,7 @@ def samples_in_words(samples: Sequence[PoolSamples]) -> Iterator[str]:
         parts = [f"left waiting: {gangs(each.left_waiting)}" if each.left_waiting else "every gang started"]
         if each.evicted:
             parts.append(f"evicted: {gangs(each.evicted)}")
-        where = f" of {'pools' if each.pools[1:] else 'pool'} {series(each.pools, 3)}" if each.pools else ""
+        where = f" of {plural('pool', len(each.pools))} {series(each.pools, 3)}" if each.pools else ""
         yield f"In {counted(each.runs, 'sample run')}{where}, {'; '.join(parts)}."
     if samples and not eventful:
         yield f"In {counted(min(each.runs for each in samples), 'sample run')}, the undecided gangs always started."

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from gangproof.analysis.verification import Violation
-from gangproof.output.text import counted
 from gangproof.review.causes import cause_key
 from gangproof.review.overview import with_unit
+from gangproof.runtime.english import counted
 from reference.cluster import PODS, Cluster, Reason, ReasonCode
 
 _NAMED: Final = 3

@@ -9,7 +9,6 @@ from dataclasses import dataclass, fields, replace
 from typing import Any
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.analysis.lasting import UNREFUTED
 from gangproof.analysis.verification import Question, Result, Verdict, Violation, verify
 from gangproof.analysis.verification.budget import current_deadline, time_share
 from gangproof.analysis.verification.inventory import Inventory
@@ -186,7 +185,7 @@ def _futures(before: Review, after: Review) -> Iterator[Change]:
         if old is None:
             continue
         # Elastic gangs rule out a proof that a verdict lasts, but the same search still shows a new way to break it.
-        is_newly_refuted = old.summary == UNREFUTED and new.verdict is Verdict.VIOLATED
+        is_newly_refuted = old.is_unrefuted and new.verdict is Verdict.VIOLATED
         if is_newly_refuted or {old.verdict, new.verdict} == {Verdict.HOLDS, Verdict.VIOLATED}:
             sides = old.verdict.value, new.verdict.value
             yield Change("future", new.question.value, *sides, new.summary, new.verdict is Verdict.VIOLATED)

@@ -16,10 +16,10 @@ from gangproof.output.document import (
     Status,
     Table,
 )
-from gangproof.output.text import counted
 from gangproof.placements.wording.placement import caveat_list
 from gangproof.review.causes import about, cause_key
 from gangproof.review.change import Change
+from gangproof.runtime.english import counted
 from reference.cluster import Reason
 from reference.errors import one_line, series
 

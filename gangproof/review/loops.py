@@ -7,7 +7,7 @@ from typing import Final
 
 from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.output.document import Lines
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from reference.errors import series
 
 _NAMED_LOOPS: Final = 3

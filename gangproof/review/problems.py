@@ -16,6 +16,7 @@ from gangproof.review.deadlock import Deadlock, deadlock_of
 from gangproof.review.fixes.report import without_fix
 from gangproof.review.fixes.results import Fix, Fixes
 from gangproof.review.loops import loop_ending, loop_title
+from gangproof.runtime.english import capitalised, plural
 from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics.events import Step, listed
@@ -62,7 +63,7 @@ class Remedy:
         kind = "No fix"
         if self.fixes:
             kind = "Suggestion" if self.fixes[0].assumptions else "Fix"
-        return f"{kind} for {'problems' if len(self.numbers) > 1 else 'problem'} {numbers}"
+        return f"{kind} for {plural('problem', len(self.numbers))} {numbers}"
 
 
 def problems(review: Review) -> list[Problem]:
@@ -225,9 +226,7 @@ def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[
     for number, each in enumerate(violations):
         groups.setdefault(each.queues or number, []).append(each)
     for first, *others in groups.values():
-        yield Problem(
-            first.summary[:1].upper() + first.summary[1:], [f"Also, {each.summary}." for each in others], (), [question]
-        )
+        yield Problem(capitalised(first.summary), [f"Also, {each.summary}." for each in others], (), [question])
 
 
 def _cause(reasons: Mapping[str, Reason], earlier: Sequence[Problem] = (), opening: str = "For example") -> list[str]:

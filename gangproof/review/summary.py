@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Verdict
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.launches.answer import shortfall_text
 from gangproof.placements.launches.answer import summary as launch_summary
 from gangproof.review.build import Review
@@ -15,6 +15,7 @@ from gangproof.review.lint.rules import Rule
 from gangproof.review.loops import loops_clause
 from gangproof.review.placing import Placed
 from gangproof.review.problems import open_questions
+from gangproof.runtime.english import capitalised, counted
 from model.results.verdict import Outcome
 from reference.cluster import EvictionRule
 from reference.errors import series
@@ -160,7 +161,7 @@ def headline(review: Review, problems: int) -> str:
 def placement_summary(review: Review) -> str:
     """Compare the scheduler with the best placement, and say what that placement is free to ignore."""
     loss = "" if review.placed.finding().lost else review.placed.loss_clause
-    opening = f"{loss[0].upper()}{loss[1:]}." if loss else ""
+    opening = f"{capitalised(loss)}." if loss else ""
     sentences = (opening, _admission_summary(review), _admitted_without_room(review), review.placed.dropped_text)
     return " ".join(filter(None, sentences))
 

@@ -38,6 +38,8 @@ _CONSEQUENCES = {
         "they are ignored (Volcano removed them in 2023; --policy volcano --option edition=design applies them)"
     ),
 }
+SOLVER = "the solver"
+"""The ``who`` of the solver. Unlike a policy, it cannot gain by ignoring fair shares."""
 
 
 def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[str, ...]]:
@@ -147,7 +149,7 @@ def _without_shares(cluster: Cluster) -> Cluster:
 
 def _note(feature: Feature, who: str) -> str:
     if feature is Feature.SHARES:
-        effect = ", which affects no other result" if who == "the solver" else ""  # a policy may gain by it
+        effect = ", which affects no other result" if who == SOLVER else ""  # a policy may gain by it
         return f"{who} ignores the {feature.value} when it places gangs{effect}"
     if feature is Feature.RESERVED:
         example = "Volcano caps each of them, but not their sum" if "volcano" in who else "such as by a lendingLimit"

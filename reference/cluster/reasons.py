@@ -204,6 +204,8 @@ class CaveatCode(enum.Enum):
     """Whether the gang gets quota depends on the order in which victims release theirs."""
     WAITING_RIVAL = "waiting rival"
     """A waiting pod of another scheduler, or of an unreadable object, may delay the gang."""
+    WAITING_UNDER_OTHER_SCHEDULER = "other schedulers' waiting work"
+    """Another scheduler has waiting pods or gangs, which the answer does not place."""
 
 
 _CAVEAT_CODES: Final = {code.value: code for code in CaveatCode}
@@ -224,6 +226,8 @@ class Caveat:
     is_about_input: bool = field(default=False, compare=False, repr=False, kw_only=True, metadata={"json": False})
     """Whether a request or the room may differ from what we have read. Its doubts then hold under every policy, and for
     the optimum. Those of other caveats hold only for the cluster's own scheduler."""
+    names: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True, metadata={"json": False})
+    """The objects that it is about, if an answer needs to name them again. So far, those are admission policies."""
 
     @classmethod
     def of(cls, code: CaveatCode, text: str, gang: str = "", *, effects: Effect = Effect.BLOCKS) -> Caveat:

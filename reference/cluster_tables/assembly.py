@@ -18,7 +18,7 @@ from reference.cluster_tables.jobs import CurrentJobs, read_jobs
 from reference.cluster_tables.node_table import NodeTable, Note
 from reference.cluster_tables.running import with_running
 from reference.cluster_tables.slurm_doubts import with_doubts
-from reference.cluster_tables.slurm_fields import SQUEUE, refuse_other_output
+from reference.cluster_tables.slurm_fields import SQUEUE, IncompleteOutputError, refuse_other_output
 from reference.cluster_tables.slurm_jobs import is_squeue, read_slurm_jobs
 from reference.cluster_tables.table_doubts import doubts_about_tables
 from reference.errors import InputCode, InputError, input_warning, sample, series
@@ -87,7 +87,7 @@ def _as_log(jobs: CurrentJobs, error: InputError, file: str, *, is_accounting: b
     """An accounting is a log. Any other table may be about the present after all, and have a mistake."""
     rows = "every row waits" + " that the figures of use do not cover" * jobs.table.states_use
     outcome = "only the ended jobs take part" if is_accounting else rows
-    cause = error.cause.partition("; use the output")[0]
+    cause = error.problem if isinstance(error, IncompleteOutputError) else error.cause
     text = f"{outcome}, because the table does not show what runs on these nodes now: {cause}"
     warning = input_warning(text, file, error.line)
     if is_accounting:

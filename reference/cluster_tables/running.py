@@ -15,6 +15,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from typing import Final
 
+from gangproof.runtime.english import plural
 from reference.cluster import (
     MEMORY,
     NOTHING,
@@ -38,8 +39,9 @@ from reference.cluster.omissions import Omission
 from reference.cluster.owners import UNLISTED
 from reference.cluster.status import GangState, GangStatus
 from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable, NodeUse, Note
+from reference.cluster_tables.slurm_fields import lacking
 from reference.cluster_tables.states import NodeState
-from reference.errors import InputError, input_warning, plural, sample
+from reference.errors import InputError, input_warning, sample
 from reference.manifests.quantity import is_gpu
 from reference.simulation.traces.queues import leaves_for
 
@@ -337,7 +339,7 @@ def _unknown_use(nodes: Sequence[Node], table: NodeTable) -> Omission:
     text = f"it is unknown how many {noun} are in use on {sample([node.name for node in nodes], 3)}"
     line = table.use[nodes[0].name].line
     if table.slurm.command:
-        raise InputError(f"{text}; use the output of `{table.slurm.command}`", "", table.file, line)
+        raise lacking(text, table.slurm.command, table.file, line)
     advice = f"give used_{noun.lower()}, or let the running jobs name their nodes"
     warning = input_warning(f"{text}, so they count as idle; {advice}", table.file, line)
     return Omission(UNKNOWN_ROOM, str(warning), used_nodes={node.name for node in nodes})

@@ -31,6 +31,10 @@ from reference.manifests.openb import GPU
 from reference.simulation.traces.values import NoJob, count
 
 
+class GpusNotShown(NoJob):
+    """The columns of a row do not say whether its job has GPUs."""
+
+
 class Demands:
     """Reads rows against one table of nodes. The methods raise NoJob for a row that cannot be read.
 
@@ -53,7 +57,7 @@ class Demands:
         shows_gpus = gpus or (tres and self._tres_has_gpus) or all(column in row for column in PER_UNIT)
         if nodes_have_gpus and not shows_gpus:
             why = ", because Slurm's TRES need not count them" if tres else ""
-            raise NoJob(f"the job's GPUs are not shown{why}")
+            raise GpusNotShown(f"the job's GPUs are not shown{why}")
         cpus = count(tres.get("total_cpus") or row.get("CPUS") or "0", "CPUS")
         if not (cpus or gpus):
             raise NoJob("the job's request is not shown")

@@ -92,6 +92,15 @@ def refuse_other_output(file: str, text: str, command: str) -> None:
         raise lacking("this looks like Slurm's output without its header", command, file, 1)
 
 
-def lacking(problem: str, command: str, file: str, line: int | None) -> InputError:
-    """Return the error for an output that does not say enough."""
-    return InputError(f"{problem}; use the output of `{command}`", "", file, line)
+class IncompleteOutputError(InputError):
+    """An output of Slurm does not say enough."""
+
+    problem: str = ""
+    """The cause without the advice."""
+
+
+def lacking(problem: str, command: str, file: str, line: int | None) -> IncompleteOutputError:
+    """Return the error for an output that does not say enough, and name the ``command`` whose output does."""
+    error = IncompleteOutputError(f"{problem}; use the output of `{command}`", "", file, line)
+    error.problem = problem
+    return error

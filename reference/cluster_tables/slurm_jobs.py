@@ -20,7 +20,7 @@ from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.jobs import CurrentJobs, without_nodes_warning
 from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable
 from reference.cluster_tables.running import Whereabouts
-from reference.cluster_tables.slurm_demands import Demands
+from reference.cluster_tables.slurm_demands import Demands, GpusNotShown
 from reference.cluster_tables.slurm_doubts import Ambiguity, SlurmQueue
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL, SQUEUE, is_empty, lacking, slurm_sheet
 from reference.cluster_tables.slurm_gres import gres_of_job, with_gres
@@ -181,7 +181,8 @@ class _Queue:
                 self._add(line, row)
             except NoJob as error:
                 problem = error.cause + (f" (found {shorten(error.example)!r})" if error.example else "")
-                raise lacking(problem, SQUEUE if "GPUs" in problem else self._command, self._file, line) from None
+                command = SQUEUE if isinstance(error, GpusNotShown) else self._command
+                raise lacking(problem, command, self._file, line) from None
             except InputError as error:
                 raise InputError(error.found, error.expected, self._file, line) from None
         # The components of a heterogeneous job start together.

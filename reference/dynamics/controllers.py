@@ -27,6 +27,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from gangproof.runtime.english import plural
 from reference.cluster import (
     Caveat,
     Reason,
@@ -43,7 +44,6 @@ from reference.dynamics.scheduler import Scheduler
 from reference.dynamics.stages import follows_completion
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import Workload
-from reference.errors import plural
 
 _NOT_DUE: Final = Reason(
     "its pods are created only after the workload's first pods have started", ReasonCode.SHORT_OF_PODS, transient=1

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
 
 from reference.cluster import Caveat, Cluster, Effect
 from reference.dynamics.pods import is_held
-from reference.dynamics.scheduler import Scheduler, Timer
+from reference.dynamics.scheduler import Scheduler, Timer, TimerKind
 from reference.dynamics.state import Gang, State
 
-DEADLINE: Final = "deadline"
 """The name of a controller's timer."""
 
 
@@ -52,7 +50,7 @@ class Deadlines:
             )
             limits = (0 if runs else deadline, controller.limits.pending_seconds(roles))
             if seconds := min(filter(None, limits), default=0):
-                yield Timer(name, seconds, seconds, is_harmless=runs, name=DEADLINE)
+                yield Timer(name, seconds, seconds, is_harmless=runs, kind=TimerKind.DEADLINE)
 
     def active(self, state: State) -> dict[str, int]:
         """Return the workloads whose time is limited even while they run, and is passing, each with its seconds."""

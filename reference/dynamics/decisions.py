@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from gangproof.runtime.english import plural
 from reference.cluster import EvictionRule, Placement, Reason, ReasonCode
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.cycle import Cycle
@@ -12,7 +13,6 @@ from reference.dynamics.events import Event, Step, binding, listed
 from reference.dynamics.pods import Labels, refreshed, with_bound
 from reference.dynamics.scheduler import Scheduler
 from reference.dynamics.state import Gang, State
-from reference.errors import plural
 from reference.framework.causes import causes_of
 
 

@@ -6,7 +6,8 @@ import enum
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from reference.errors import plural, series
+from gangproof.runtime.english import plural
+from reference.errors import series
 
 
 class Event(enum.Enum):

@@ -50,13 +50,13 @@ from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.cycle import Cycle
 from reference.dynamics.cycle_cache import CycleCache
-from reference.dynamics.deadlines import DEADLINE, Deadlines
+from reference.dynamics.deadlines import Deadlines
 from reference.dynamics.decisions import Decisions
 from reference.dynamics.endings import Endings, finishing_statuses
 from reference.dynamics.events import Action, Event, Step
 from reference.dynamics.first_state import read_state, without_uncreated
 from reference.dynamics.loops import Loop
-from reference.dynamics.scheduler import Scheduler, Timer
+from reference.dynamics.scheduler import Scheduler, Timer, TimerKind
 from reference.dynamics.state import Gang, State
 from reference.dynamics.submissions import is_new, observe, submit
 from reference.dynamics.until_idle import cycles_until_idle
@@ -261,7 +261,7 @@ class Model:
         """Return the state after one of ``timers`` has fired."""
         if not timer.is_harmless:
             state = replace(state, timed_out=(*state.timed_out, timer.gang))
-        if timer.name == DEADLINE:
+        if timer.kind is TimerKind.DEADLINE:
             return self.controllers.losses.give_up(state, state.gangs[timer.gang].workload, timer.gang)
         return self.scheduler.expire(state, timer)
 

@@ -39,6 +39,7 @@ from reference.dynamics.admission import Admission
 from reference.dynamics.events import Event, Step
 from reference.dynamics.pods import Labels, refreshed
 from reference.dynamics.progress import Progress
+from reference.dynamics.recreated import recreated_name
 from reference.dynamics.scheduler import Scheduler
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import SPARK, Workload, is_spare, spark_role
@@ -261,7 +262,7 @@ class PodLosses:
         controller = pod.controller or Controller()
         if not _is_replaced(pod) or not state.base.queues.find(queue):
             return None
-        name = f"{pod.name} (recreated)"
+        name = recreated_name(pod.name)
         request = pod.resources.without_pods()
         app = Application(
             name=name,

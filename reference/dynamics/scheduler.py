@@ -24,6 +24,7 @@ words are used below:
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
@@ -41,6 +42,15 @@ if TYPE_CHECKING:
     from reference.dynamics.model import Model
 
 
+class TimerKind(enum.StrEnum):
+    """Each value is what an answer calls such a timer."""
+
+    PLACEHOLDER = "placeholder timeout"
+    DEADLINE = "deadline"
+    PODS_READY = "waitForPodsReady timeout"
+    REQUEUE_BACKOFF = "requeue backoff"
+
+
 @dataclass(frozen=True, slots=True)
 class Timer:
     """A gang's timeout of ``seconds``, of which ``remaining`` are left in the snapshot."""
@@ -50,7 +60,7 @@ class Timer:
     remaining: int
     is_harmless: bool = False
     """Whether it keeps no gang from starting, and only frees room."""
-    name: str = "placeholder timeout"
+    kind: TimerKind = TimerKind.PLACEHOLDER
 
 
 class Scheduler:

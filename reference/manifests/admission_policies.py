@@ -27,8 +27,7 @@ _PLURALS: Final = {
 }
 POLICY_RESOURCES: Final = {f"{name}.{POLICY_GROUP}": kind for kind in POLICY_KINDS for name in (kind, _PLURALS[kind])}
 """Each kind by the names under which a snapshot records that it could not discover or list it."""
-_MAY_APPLY: Final = " may apply to workloads, and "
-_MAX_NAMED: Final = 8
+MAX_NAMED_POLICIES: Final = 8
 """A caveat is one sentence, and a cluster can have hundreds of policies."""
 
 
@@ -90,27 +89,21 @@ def note_policies(contents: Contents, cluster: Cluster) -> None:
         contents.notices.add_general(_text(named), named[0].source.document.file)
 
 
-def policies_named_in(caveat: Caveat) -> str:
-    """Return the names in a caveat of policies, as in "a and b". Stored caveats have nothing but their text."""
-    start, found, _ = caveat.text.partition(_MAY_APPLY)
-    return start.removeprefix(f"{caveat.subject} ") if found else ""
-
-
 def _caveats(affected: Mapping[tuple[tuple[_Policy, ...], Effect], list[str]], gang_count: int) -> Iterator[Caveat]:
     combined: dict[Caveat, Effect] = {}
     for (policies, effects), names in affected.items():
         # A changed pod may take the room of any gang, or leave it some.
         changes_pods = policies[0].kind == _MUTATING and Effect.BLOCKS in effects
-        text = _text(policies)
+        text, named = _text(policies), tuple(policy.name for policy in policies)
         for name in [""] if changes_pods or len(names) == gang_count else names:
-            caveat = Caveat(policies[0].kind, text, name, is_about_input=True)
+            caveat = Caveat(policies[0].kind, text, name, is_about_input=True, names=named)
             combined[caveat] = combined.get(caveat, Effect.ADMITS if changes_pods else Effect.NONE) | effects
     return (replace(caveat, effects=effects) for caveat, effects in combined.items())
 
 
 def _text(policies: Sequence[_Policy]) -> str:
-    names = series([policy.name for policy in policies], _MAX_NAMED)
-    return f"{policies[0].kind} {names}{_MAY_APPLY}{'are' if policies[1:] else 'is'} not evaluated"
+    names = series([policy.name for policy in policies], MAX_NAMED_POLICIES)
+    return f"{policies[0].kind} {names} may apply to workloads, and {'are' if policies[1:] else 'is'} not evaluated"
 
 
 def _bound_policies(objects: Sequence[tuple[Field, str]]) -> list[_Policy]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from reference.cluster import Caveat, Effect
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.foreign_pods import ForeignPods
 from reference.manifests.assembly.gangs import pod_count
@@ -54,7 +55,9 @@ def _note_other_scheduler(
     if not waiting and not groups and (other is None or not pods):
         return
     text = f"this answer is about {chosen.system.value}: the bound pods of {name} count as load"
+    subject = "other schedulers"
     if waiting or groups:
+        subject = CaveatCode.WAITING_UNDER_OTHER_SCHEDULER.value
         text += f", and its waiting {'pods' if waiting else 'gangs'} ({waiting or groups}) are not placed"
     text += f" (see --system {name})"
-    builder.notices.general_caveat(Caveat("other schedulers", text, effects=Effect.ASSUMES))
+    builder.notices.general_caveat(Caveat(subject, text, effects=Effect.ASSUMES))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
+from gangproof.runtime.english import plural
 from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, is_stored
@@ -75,7 +76,7 @@ class SkippedKinds:
             if not (uid and uid.value in owners) and not (wanted and wanted.value == 0):
                 self._kinds.setdefault(kind, field)
         if kinds := list(self._kinds):
-            text = f"skipping unsupported {'kinds' if kinds[1:] else 'kind'} {', '.join(kinds)}"
+            text = f"skipping unsupported {plural('kind', len(kinds))} {', '.join(kinds)}"
             self._notices.add(self._kinds[kinds[0]], text)
 
 

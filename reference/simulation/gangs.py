@@ -217,7 +217,7 @@ class Gangs:
             self._drop(job, [pod])
             self._say("release", application=job.name, pod=pod.number, reason=ending.value)
         self._ended.add(job.name)
-        self._say(ending.value, application=job.name, reason=reason)
+        self._say(ending.value, application=job.name, reason=str(reason))
         self._over(job, JobState.REJECTED if ending is Ending.REJECTED else JobState.KILLED, reason)
 
     # --- gangs ---

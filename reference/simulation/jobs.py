@@ -6,9 +6,9 @@ import enum
 from collections import Counter
 from dataclasses import dataclass, field, replace
 
+from gangproof.runtime.english import plural
 from reference.cluster import Application, Resources
 from reference.cluster.status import without_groups
-from reference.errors import plural
 from reference.simulation.workload import Job
 
 

@@ -12,7 +12,7 @@ from fractions import Fraction
 from typing import Final, NamedTuple
 
 from reference.cluster import Application, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
-from reference.cluster.fewer_features import reduce_with_caveats
+from reference.cluster.fewer_features import SOLVER, reduce_with_caveats
 from reference.cluster.harm import Harm, harm_by_pod
 from reference.cluster.status import required_pods
 from reference.validate import validate
@@ -93,7 +93,7 @@ def plan_moves(
 
 def least_harmful_moves(cluster: Cluster, gangs: Sequence[str], allowance: Allowance) -> MovePlan:
     """Make room in a cluster whose scheduler has placed all that it can."""
-    cluster, _ = reduce_with_caveats(cluster, supported_features(), "the solver")
+    cluster, _ = reduce_with_caveats(cluster, supported_features(), SOLVER)
     nothing = Placement((), (), {gang.name: "it waits" for gang in cluster.applications})
     repacking = Repacking(Yardstick(cluster, nothing, ("admission",)), order_of_submission(cluster))
     resource = scarce_resource(replace(cluster, applications=(repacking.gangs[gangs[0]],)), nothing)

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import takewhile
 
+from gangproof.runtime.english import counted
 from reference.cluster import Application, Cluster, Placement
 from reference.cluster.amounts import show
 from reference.errors import sample
@@ -64,7 +65,7 @@ class Witness:
     @property
     def sentence(self) -> str:
         """The witness as text."""
-        gangs, nodes = _counted(len(self.cluster.applications), "gang"), _counted(len(self.cluster.nodes), "node")
+        gangs, nodes = counted(len(self.cluster.applications), "gang"), counted(len(self.cluster.nodes), "node")
         admitted = sample(list(self.placement.admitted), _NAMED_GANGS) or "no gang"
         best = sample(list(self.solution.placement.admitted), _NAMED_GANGS)
         end = "This example is minimal." if self.minimal else "The time limit was reached before it was minimal."
@@ -208,10 +209,6 @@ def _contenders(part: Cluster, chance: random.Random, most: int) -> tuple[Applic
     fitting = [a for a in part.applications if all(n <= room.get(r, n) for r, n in a.placeholder_ask.items())]
     chosen = {a.name for a in chance.sample(fitting, min(most, len(fitting)))}
     return tuple(a for a in part.applications if a.name in chosen)
-
-
-def _counted(n: int, what: str) -> str:
-    return f"{n} {what}" if n == 1 else f"{n} {what}s"
 
 
 def weight_of(cluster: Cluster, placement: Placement) -> int:

@@ -12,6 +12,7 @@ import functools
 from collections import Counter
 from collections.abc import Callable, Iterator
 
+from gangproof.runtime.english import plural
 from reference.cluster import Application, Cluster, RunningPod
 from reference.cluster.edits import is_long_running
 from reference.framework.neighbourhood import selects_labels
@@ -84,7 +85,7 @@ def running_pods(cluster: Cluster, app: Application) -> Iterator[Constraint]:
             kind=Kind.RUNNING_PODS,
             where=queue,
             what=application,
-            text=f"{count} {state} {'pod' if count == 1 else 'pods'} of {whose}",
+            text=f"{count} {state} {plural('pod', count)} of {whose}",
             relax=relax,
             lift=edits.without_running(owner_of, owner),
         )

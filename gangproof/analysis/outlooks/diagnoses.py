@@ -42,8 +42,8 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode
 from reference.cluster.reasons import MAY_EXIST, CaveatCode
 from reference.dynamics import Event, Timer
-from reference.dynamics.deadlines import DEADLINE
 from reference.dynamics.pods import is_held
+from reference.dynamics.scheduler import TimerKind
 
 _MAX_STATES: Final = 10**9
 """Only time limits the search for outlooks."""
@@ -238,13 +238,17 @@ class Outlooks:
         timers = self._timers_to_beat(name)
         rules, gang = self._analysis.proofs.rules, self._present.as_read[name].definition
         may_hold_a_part = rules and name in rules.inventory.waiting and rules.has_timer(name) and gang.members > 1
-        if may_hold_a_part and all(timer.name == DEADLINE for timer in timers):
+        if may_hold_a_part and all(timer.kind is TimerKind.DEADLINE for timer in timers):
             seconds = gang.placeholder_timeout_seconds  # this timer starts with its first placeholder
             timers.append(Timer(name, seconds=seconds, remaining=seconds))
         return (*answer.provided, *map(advice.before_timeout, timers))
 
     def _timers_to_beat(self, name: str) -> list[Timer]:
-        return [timer for timer in self._present.timers_of(name) if timer.name == DEADLINE or not timer.is_harmless]
+        return [
+            timer
+            for timer in self._present.timers_of(name)
+            if timer.kind is TimerKind.DEADLINE or not timer.is_harmless
+        ]
 
     def _risk(self, name: str) -> str:
         timers = self._timers_to_beat(name)

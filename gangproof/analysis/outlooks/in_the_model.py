@@ -28,6 +28,7 @@ from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.runs import cause_of
+from gangproof.runtime.english import capitalised
 from reference.cluster import Reason, ReasonCode, Resources
 from reference.cluster.edits import is_expected_to_finish
 from reference.dynamics import Event, State, Timer
@@ -157,7 +158,9 @@ class ModelOutlooks:
         timeouts = timeouts or self._blockers.timeouts_if_served_first(name, bad)
         if self._model.overdue.intersection(timeouts):
             timeouts = ()
-        text = f"{advice.capitalised(self._blockers.in_words(name, bad, cause))}."
+        text = f"{self._blockers.in_words(name, bad, cause)}."
+        if name in bad.gangs and name not in bad.looping:  # otherwise it is a bare cause, which may begin with a name
+            text = capitalised(text)
         if not timeouts or name not in self._analysis.starts.decided:
             return replace(self._refused(name, Outlook.STUCK, text), after_timeouts=timeouts)
         awaited = []

@@ -26,6 +26,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.leaks import possible_leaks
 from gangproof.analysis.verification.runs import cause_of
+from gangproof.runtime.english import capitalised
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import State
@@ -82,7 +83,7 @@ class Qualification:
         is_hopeless = claimed is Outlook.NEVER
         awaited = self._pools.awaited(name, alone=is_hopeless)
         if awaited:
-            return f"Only with more nodes. {awaited[0].upper()}{awaited[1:]}."
+            return f"Only with more nodes. {capitalised(awaited)}."
         support = self._separate_jobs.narrowed(self._support, name, self._witness(name, claimed))
         doubt = support.against_refusal(name, cause, is_hopeless=is_hopeless)
         return f"Unknown. In the model it stays pending, but {doubt}." if doubt else ""

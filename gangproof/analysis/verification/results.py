@@ -102,6 +102,8 @@ class Result:
     """How many orders ``likely`` rests on."""
     is_probable: bool = False
     """Whether enough of those orders are sample runs, which end one job at a time."""
+    is_unrefuted: bool = False
+    """If the verdict about future gangs is UNKNOWN: whether a search for a violation has ended without one."""
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

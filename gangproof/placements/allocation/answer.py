@@ -12,10 +12,10 @@ from gangproof.output.answer import Answer
 from gangproof.output.canvas import COLOURS, canvas, label, to_svg
 from gangproof.output.document import Block, Figure, Headline, Table
 from gangproof.output.rows import Row
-from gangproof.output.text import counted
 from gangproof.placements.place.api import Placed
 from gangproof.placements.wording.placement import caveat_list, unknown_text
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.english import counted
 from reference.cluster import Caveat
 
 

@@ -16,10 +16,10 @@ from typing import Final
 
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.placements.compare.contenders import Row
-from gangproof.placements.compare.dropped_rules import SOLVER, DroppedRule, LeftOut, dropped_for_all, left_out
+from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut, dropped_for_all, left_out
 from reference.cluster import Caveat, Cluster, Effect
 from reference.cluster.features import LIMITING, RULES, Feature, features
-from reference.cluster.fewer_features import reduce_with_caveats
+from reference.cluster.fewer_features import SOLVER, reduce_with_caveats
 from reference.framework import get_policy
 from reference.framework.registry import is_external, without_validation
 from reference.validate import validate

@@ -8,11 +8,11 @@ from typing import Final
 
 from gangproof.placements.compare.contenders import Row
 from reference.cluster.features import RULES, Feature
+from reference.cluster.fewer_features import SOLVER
 from reference.errors import series
 from reference.framework import get_policy
 from reference.framework.registry import is_external
 
-SOLVER: Final = "the solver"
 _SIMPLIFIED: Final = frozenset({Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPOSITE, Feature.FLAVORS})
 """These are replaced by a simpler rule. The others are removed."""
 

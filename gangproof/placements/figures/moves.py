@@ -8,10 +8,10 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.output.owners import owner_names
-from gangproof.output.text import counted
 from gangproof.placements.figures.key import OTHER_GANGS, Key
 from gangproof.placements.figures.units import unit_of
 from gangproof.placements.wording.running_jobs import jobs_note, moved_jobs, running_jobs
+from gangproof.runtime.english import counted
 from model.results.display import drawing
 from model.results.display.drawing import Panel, Row, Segment, Text
 from reference.cluster import Cluster, Node, Placement

@@ -10,10 +10,11 @@ from fractions import Fraction
 from typing import Final
 
 from gangproof.output.canvas import COLOURS, WIDTH, canvas, label, line_count, to_svg
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.figures.key import OTHER_GANGS, Key
 from gangproof.placements.figures.units import unit_of
 from gangproof.placements.wording.running_jobs import jobs_note, running_jobs
+from gangproof.runtime.english import counted
 from model.results.display import drawing
 from model.results.display.drawing import Panel, Profile, Row, Segment, Text
 from model.scene import PodState

@@ -8,10 +8,11 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Code, Details, Headline, Hint, Labelled, Lines, Section, Table
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.cluster import cluster_tables, node_text
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
+from gangproof.runtime.english import counted
 from reference.cluster import Placement
 from reference.cluster.features import Feature
 from reference.errors import series

@@ -8,8 +8,9 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from gangproof.output.document import Block, Duration, Headline, Hint, Lines, Table, Timed
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
+from gangproof.runtime.english import counted
 from reference.cluster import MEMORY, VCORE, Caveat
 from reference.cluster.amounts import show
 from reference.errors import sample

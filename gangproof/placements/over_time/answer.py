@@ -8,9 +8,10 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Figure, Headline, Hint, Lines, Table
-from gangproof.output.text import WIDTH, counted
+from gangproof.output.text import WIDTH
 from gangproof.placements.simulate.answer import span, unit_for
 from gangproof.placements.wording.placement import caveat_list, release_line, unknown_text, validation_line
+from gangproof.runtime.english import counted
 from reference.errors import series
 from reference.simulation.estimates import Estimate
 from reference.simulation.jobs import JobState

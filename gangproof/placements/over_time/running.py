@@ -107,11 +107,11 @@ def _run_all(tasks: Sequence[Task], workers: Workers | None) -> Iterator[Outcome
     if workers is None or not tasks:
         yield from map(_run, tasks)
         return
-    from joblib import Parallel, cpu_count, delayed
+    from joblib import Parallel, delayed
 
     from gangproof.runtime.backends import workers_of
 
-    with workers_of(workers.backend, min(workers.count or cpu_count(), len(tasks)), workers.address):
+    with workers_of(workers.backend, min(workers.count or os.process_cpu_count() or 1, len(tasks)), workers.address):
         calls = (delayed(_run_elsewhere)(task, os.getcwd()) for task in tasks)  # noqa: PTH109
         yield from Parallel(return_as="generator", batch_size=1)(calls)
 

@@ -20,7 +20,8 @@ from gangproof.placements.wording.placement import (
     release_line,
     validation_line,
 )
-from reference.errors import plural, sample
+from gangproof.runtime.english import plural
+from reference.errors import sample
 from solver_placement.answer import Phase
 from solver_placement.objectives.amount import AMOUNT, without_resource
 from solver_placement.objectives.names import DEFAULT

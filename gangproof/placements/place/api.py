@@ -24,7 +24,7 @@ from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import Feature
-from reference.cluster.fewer_features import reduce_with_caveats
+from reference.cluster.fewer_features import SOLVER, reduce_with_caveats
 from reference.framework.policy import with_gangs_on_hold
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, needed_by
@@ -39,7 +39,7 @@ def _solve(
     cluster: Cluster, *, gangs: Sequence[str] = (), objectives: Sequence[str] = (), launch: bool = False, **options: Any
 ) -> solver_placement.Solution:
     """Place ``gangs``, by default all that wait. The result's cluster has a caveat for each rule that was ignored."""
-    reduced, dropped = reduce_with_caveats(cluster, supported_features(objectives, launch=launch), "the solver")
+    reduced, dropped = reduce_with_caveats(cluster, supported_features(objectives, launch=launch), SOLVER)
     dropped = tuple(_with_objective_named(each, objectives) for each in dropped)
     if gangs:
         from solver_placement.explain import waiting_gang

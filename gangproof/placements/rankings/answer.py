@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof.output.document import Block, Code, Figure, Headline, Hint, Lines, Medium, Only, Section, Table
 from gangproof.output.json_views import DIAGNOSTICS, View, each
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import nothing_placed_hint
 from gangproof.placements.compare.answer.notes import caveat_paragraphs
 from gangproof.placements.rankings.advice import advised, does_harm, shown_policies, subject_of
@@ -21,6 +21,7 @@ from gangproof.placements.wording.placement import (
     unknown_text,
     validation_line,
 )
+from gangproof.runtime.english import counted
 from reference.errors import one_line, series
 from reference.framework.registry import is_external
 

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Duration, Headline, Lines, Table, Timed
 from gangproof.output.json_views import DIAGNOSTICS, At, View
-from gangproof.output.text import counted
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owned_pending, summarise
 from gangproof.placements.wording.amounts import show_resources
 from gangproof.placements.wording.nodes import node_figure
@@ -21,9 +20,10 @@ from gangproof.placements.wording.placement import (
     release_line,
     validation_line,
 )
+from gangproof.runtime.english import counted
 from reference.cluster import total
 from reference.cluster.reasons import CaveatCode
-from reference.dynamics.deadlines import DEADLINE
+from reference.dynamics.scheduler import TimerKind
 from reference.errors import sample
 
 if TYPE_CHECKING:
@@ -63,7 +63,9 @@ def _headline(result: Scheduled, edition: object) -> Iterator[Block]:
         yield f"It is unknown whether {sample(gangs, 3)} can start now{ending}."
     failing = {each.gang for each in result.caveats if each.code is CaveatCode.DEADLINE}
     for gang, earlier in result.after_timeouts.items():
-        kinds = " or ".join(sorted({DEADLINE if each in failing else "placeholder timeout" for each in earlier}))
+        kinds = " or ".join(
+            sorted({TimerKind.DEADLINE if each in failing else TimerKind.PLACEHOLDER for each in earlier})
+        )
         yield f"{gang} starts only after the {kinds} of {sample(list(earlier))}."
 
 

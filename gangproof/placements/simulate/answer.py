@@ -8,13 +8,15 @@ from typing import TYPE_CHECKING
 
 from gangproof.inputs.about import DESIGN_POLICY
 from gangproof.output.document import Block, Duration, Figure, Headline, Hint, Lines, Table, Timed
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.wording.placement import (
     caveat_list,
     release_line,
     unknown_text,
     validation_line,
 )
+from gangproof.runtime.english import counted
+from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
 from reference.simulation.jobs import JobState
@@ -87,8 +89,7 @@ def _outcome(result: Simulated) -> Iterator[Block]:
 
 def _killed(result: Simulated) -> Iterator[Block]:
     killed = [job for job in result.run.jobs if job.state is JobState.KILLED]
-    # A job keeps only the text of its reason.
-    timeouts = sum("placeholder timeout" in job.reason or "ReservationTimeout" in job.reason for job in killed)
+    timeouts = sum(Reason.of(job.reason).code is ReasonCode.PLACEHOLDER_TIMEOUT for job in killed)
     if not timeouts:
         yield f"{killed[0].name} was killed: {killed[0].reason}."
         return

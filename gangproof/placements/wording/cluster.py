@@ -7,9 +7,9 @@ from typing import Final
 
 from gangproof.inputs.built_cluster import normalised
 from gangproof.output.document import Block, Details, Headline, Table
-from gangproof.output.text import counted
 from gangproof.placements.wording.placement import caveat_list
 from gangproof.placements.wording.witness import constraints_text, requirement_text, topology_text
+from gangproof.runtime.english import counted
 from reference.cluster import (
     NOBODY,
     Application,

@@ -8,8 +8,9 @@ from typing import Final
 from gangproof.analysis.profiles.releases import Release
 from gangproof.output.document import Block, Hint, Labelled, Lines, Table
 from gangproof.output.json_views import Key
-from gangproof.output.text import MAX_ROWS, NO_BREAK, WIDTH, counted
+from gangproof.output.text import MAX_ROWS, NO_BREAK, WIDTH
 from gangproof.placements.wording.amounts import show_resources
+from gangproof.runtime.english import counted
 from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.cluster.reasons import Effect

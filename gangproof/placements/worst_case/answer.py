@@ -9,12 +9,13 @@ from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Headline, Hint, Table
 from gangproof.output.json_views import DIAGNOSTICS, At, View
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.compare.answer.regrets import weight_text
 from gangproof.placements.json import native_cluster
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
 from gangproof.placements.wording.placement import VALIDATION_KEY, caveat_list, unknown_text, validation_line
+from gangproof.runtime.english import counted
 
 if TYPE_CHECKING:
     from gangproof.placements.worst_case.api import WorstCase

@@ -16,7 +16,7 @@ from gangproof.output.document import (
     Lines,
     Table,
 )
-from gangproof.output.text import counted, to_text
+from gangproof.output.text import to_text
 from gangproof.review.draws.results import (
     Breaking,
     BreakingGang,
@@ -26,6 +26,7 @@ from gangproof.review.draws.results import (
     TriedSetting,
     Waits,
 )
+from gangproof.runtime.english import counted
 from gangproof.runtime.files import write_text
 from reference.errors import one_line, series
 

@@ -14,7 +14,6 @@ from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.profiles.registry import profile_of
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.analysis.verification.budget import OutOfTime, time_limited, time_share
-from gangproof.output.text import counted
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
 from gangproof.review.draws.drawing import Drawer
@@ -27,6 +26,7 @@ from gangproof.review.draws.search import Shrinker, Tally, try_workloads, with_l
 from gangproof.review.draws.settings import SettingsTrials
 from gangproof.review.fixes.parts import Part
 from gangproof.review.overview import with_unit
+from gangproof.runtime.english import counted
 from reference.cluster import Application, Cluster, User
 from reference.cluster.amounts import resource_name, show
 from reference.errors import series
@@ -205,7 +205,7 @@ class _Test:
             rank=flaw.rank,
             summary=flaw.text,
             timeout_seconds=timeout.seconds if timeout else None,
-            timeout_name=timeout.name if timeout else "",
+            timeout_name=timeout.kind.value if timeout else "",
             gangs=tuple(gangs),
             manifests=tuple(self._judge.manifests(workload)),
             settings=self._trials(flaw).search(workload),

@@ -16,12 +16,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.output.text import counted
 from gangproof.review.draws.gangs import DrawnGang, PodShape, Tenant, Workload
 from gangproof.review.draws.judge import Judge
 from gangproof.review.draws.pools import Pool, pools_of
 from gangproof.review.draws.tenants import Allowance, allowances, priority_classes
 from gangproof.review.overview import with_unit
+from gangproof.runtime.english import counted
 from reference.cluster import MEMORY, VCORE, Application, Constraints
 from reference.manifests import System
 

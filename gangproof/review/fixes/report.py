@@ -10,10 +10,11 @@ from typing import Final
 from gangproof.analysis.conditions import provided_that
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.output.document import Medium
-from gangproof.output.text import counted, paragraph, to_text
+from gangproof.output.text import paragraph, to_text
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.instructions import Instructions
+from gangproof.runtime.english import capitalised, counted
 from gangproof.runtime.files import write_text
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.errors import one_line, series
@@ -47,7 +48,7 @@ def describe(fix: Fix, *, verbose: bool = True) -> str:
     effects = "; ".join(_effects(fix)) or "it resolves the problem"
     if fix.assumptions:
         basis, effects, lasts = "Not verified", f"it helps only if {', and '.join(fix.assumptions)}", []
-    text = f"{changes[0].upper()}{changes[1:]}. {basis}: {effects}."
+    text = f"{capitalised(changes)}. {basis}: {effects}."
     cautions = [f"Caution: {each}" for each in fix.cautions]
     if cautions and not verbose:
         cautions = ["First read its caution, with --verbose."]

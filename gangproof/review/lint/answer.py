@@ -9,10 +9,10 @@ from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Section
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each, texts
 from gangproof.output.rows import Row
-from gangproof.output.text import counted
 from gangproof.placements.wording.placement import VALIDATION_KEY, validation_line
 from gangproof.review.lint.rules import SOURCES, Finding
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.english import counted
 
 
 def _source(finding: Finding) -> str:

@@ -24,11 +24,11 @@ from gangproof.output.document import (
     Table,
 )
 from gangproof.output.document import Status as Tag
-from gangproof.output.text import counted
 from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
 from gangproof.review.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
+from gangproof.runtime.english import counted
 from reference.cluster import ReasonCode
 from reference.errors import sample, series
 from solver_placement.explain import Explanation, Kind, Status

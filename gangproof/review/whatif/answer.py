@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
 from gangproof.output.document import Block, Headline, Hint, Lines, Medium, Only
-from gangproof.output.text import counted
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
 from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
 from gangproof.review.causes import cause_sentence, is_same_quota
@@ -17,6 +16,7 @@ from gangproof.review.effects import doubt_list, effect_list, paragraphs
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
 from gangproof.review.whatif.timing import StartTime
+from gangproof.runtime.english import counted
 from reference.cluster import Reason
 from reference.errors import one_line, series
 

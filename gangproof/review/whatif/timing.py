@@ -10,7 +10,7 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.runs import DefaultRuns
 from gangproof.review.whatif.durations import Duration, Durations
 from reference.dynamics import Action, Event, State
-from reference.dynamics.deadlines import DEADLINE
+from reference.dynamics.scheduler import TimerKind
 from reference.errors import sample
 
 _MICROSECONDS = 10**6
@@ -199,7 +199,7 @@ class Timing:
         """Return the events that can come next, each with the seconds that it takes."""
         delays: _Due = {(Event.FINISH, name): seconds[name] for name in self._finishable(state) if name in seconds}
         for timer in self._model.timers(state):
-            is_own_deadline = timer.name == DEADLINE and timer.gang == gang
+            is_own_deadline = timer.kind is TimerKind.DEADLINE and timer.gang == gang
             if not is_own_deadline:
                 delays[Event.TIMEOUT, timer.gang] = int(timer.remaining)
         return delays

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from gangproof.analysis.profiles.profile import SettingsChange
+from gangproof.runtime.english import plural
 from reference.cluster import Cluster, Settings
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy, QueueSpec
 from reference.errors import series
@@ -59,7 +60,7 @@ def loop_changes(cluster: Cluster, gangs: Collection[str]) -> Iterator[SettingsC
             choices.append(queues)
         for own in choices:
             shown = series((name.rpartition(".")[2] for name in own), len(own))
-            yield f"{limit.text} ClusterQueue{'s' if own[1:] else ''} {shown}", partial(_limited, limit, own)
+            yield f"{limit.text} {plural('ClusterQueue', len(own))} {shown}", partial(_limited, limit, own)
 
 
 def _stricter(first: PreemptionPolicy, second: PreemptionPolicy) -> PreemptionPolicy:

@@ -22,12 +22,12 @@ from reference.cluster.loss_rules import PodLoss
 from reference.cluster.settings.kueue import WaitForPodsReady, Workload
 from reference.cluster.status import Lifetime
 from reference.dynamics import Event, Gang, State, Step, Timer
+from reference.dynamics.scheduler import TimerKind
 from reference.schedulers.kueue.policy import (
     delays_readiness,
     outlasts_eviction,
 )
 
-BACKOFF = "requeue backoff"
 _MAX_DOUBLINGS = 40
 """After so many, any backoff is above its maximum. This only keeps the number small."""
 
@@ -46,14 +46,16 @@ def timers(state: State) -> Iterator[Timer]:
         first = next((workload for _, workload in waiting if workload.backoff), None)
         if first is not None:
             seconds = _backoff(config, first.requeues) if config else 0
-            yield Timer(first.name, seconds=seconds, remaining=seconds, is_harmless=True, name=BACKOFF)
+            yield Timer(
+                first.name, seconds=seconds, remaining=seconds, is_harmless=True, kind=TimerKind.REQUEUE_BACKOFF
+            )
 
 
 def expire(state: State, timer: Timer) -> State:
     """Return the state after a Workload's backoff has ended, or after it has been evicted."""
     name, workloads, config = timer.gang, workloads_in(state), settings_of(state.base).pods_ready
     gang, workload = state.gangs[name], workloads[name]
-    if config is None or timer.name == BACKOFF:
+    if config is None or timer.kind is TimerKind.REQUEUE_BACKOFF:
         state = state.changed(Step(Event.TIMEOUT, (name,), f"{name} returns to its queue after its backoff"))
         return with_workloads(state, [replace(workload, backoff="")])
 
@@ -120,7 +122,7 @@ def _readiness_timers(config: WaitForPodsReady, state: State, unready: list[tupl
         seconds, now = _timeout(config, workload), state.base.taken_at or 0
         passed = 0 if workload.is_ready or not workload.reserved_at else max(now - workload.reserved_at, 0)
         remaining = max(seconds - passed // 1_000_000, 0)
-        yield Timer(gang.name, seconds, remaining, is_harmless=len(holding) <= 1, name="waitForPodsReady timeout")
+        yield Timer(gang.name, seconds, remaining, is_harmless=len(holding) <= 1, kind=TimerKind.PODS_READY)
 
 
 def _keeps_returning(config: WaitForPodsReady, state: State, waiting: Sequence[tuple[Gang, Workload]]) -> bool:

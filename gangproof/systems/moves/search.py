@@ -22,6 +22,7 @@ from gangproof.systems.moves.pods import BoundPods
 from gangproof.systems.moves.results import AdvisedPlan, PlanHarm
 from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Cluster, Placement, RunningPod
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model
 from reference.framework import PolicyRun
@@ -219,7 +220,7 @@ class _PlanSearch:
         support = Support(cluster, (*cluster.caveats, *self._known.caveats, *self._model.caveats))
         yield support.against_start(gang) or support.against_starting_now(gang)
         # Only this caveat shows another scheduler's waiting batch pod, which cannot keep a gang out for ever.
-        if any(caveat.subject == "other schedulers" and "its waiting" in caveat.text for caveat in cluster.caveats):
+        if any(caveat.code is CaveatCode.WAITING_UNDER_OTHER_SCHEDULER for caveat in cluster.caveats):
             yield "pods that wait for another scheduler may take the room"
         queued = {work.name for work in cluster.settings.kueue.workloads} if cluster.settings.kueue else ()
         for pod in pods:
@@ -231,7 +232,7 @@ class _PlanSearch:
                 yield f"{pod.origin.scheduler} is assumed to place the replacement of {pod.name} on any node with room"
         for timer in self._model.timers(self._start):
             if timer.gang == gang:
-                yield f"the {timer.name} of {gang} may pass first"
+                yield f"the {timer.kind} of {gang} may pass first"
 
 
 def _rank(plan: AdvisedPlan) -> tuple[int, ...]:

@@ -6,9 +6,10 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
+from gangproof.runtime.english import plural
 from gangproof.systems.ray.capacity import copies, matches
 from reference.cluster import Reason, ReasonCode
-from reference.errors import plural, sample
+from reference.errors import sample
 from reference.schedulers.ray.amounts import amount_text
 from reference.schedulers.ray.dynamics import Demand, Dynamics
 from reference.schedulers.ray.holdings import UNIT, exact, reserved_on

@@ -18,6 +18,7 @@ from gangproof.analysis.editing.edits import assign, delete
 from gangproof.analysis.editing.steps import Phase, Step, kubectl, merge, target
 from gangproof.analysis.editing.work import Work, outsiders
 from gangproof.analysis.support import PATIENCE_MINUTES
+from gangproof.runtime.english import plural
 from gangproof.systems.remedies.scope import Scope
 from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of, switch
 from reference.cluster import GangState, GangStatus, ReasonCode
@@ -131,7 +132,7 @@ def fillers(scope: Scope, is_retried: bool) -> Iterator[Setting]:
 
     def deletion(count: int) -> Change:
         own = pods[:count]
-        text = f"delete {'Pods' if count > 1 else 'Pod'} {sample([pod.full_name for pod in own])}, which "
+        text = f"delete {plural('Pod', count)} {sample([pod.full_name for pod in own])}, which "
         text += f"{'have' if count > 1 else 'has'} a negative priority and another scheduler"
         return Change(
             text + "".join(f", and submit {work.title} again" for work in again),

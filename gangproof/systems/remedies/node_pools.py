@@ -15,6 +15,7 @@ from gangproof.analysis.editing.edits import END, assign
 from gangproof.analysis.editing.steps import Phase, Step
 from gangproof.analysis.node_pools import is_for_nodes, requirement_text
 from gangproof.analysis.slots import room, slots
+from gangproof.runtime.english import counted
 from gangproof.systems.remedies.nodes import HOSTNAME, fresh_node, new_names, node_object
 from gangproof.systems.remedies.pods import intended, tolerating
 from gangproof.systems.remedies.scope import Scope
@@ -160,7 +161,7 @@ def _launched(
         else:
             steps.append(Step(Phase.PATCH, by_hand=texts[-1]))
     size = ", ".join(f"{resource_name(n)} {show(n, amount)}" for n, amount in nodes[0].group.min_resource.items())
-    what = f"{count} {'nodes' if count > 1 else 'node'}"
+    what = counted(count, "node")
     if pool.kind:
         what += f" of {pool.title}"
     launch = f"wait until {pool.autoscaler} has launched {what}"

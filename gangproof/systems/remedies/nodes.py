@@ -11,6 +11,7 @@ from typing import Any, Final
 from gangproof.analysis.editing.edits import Addition, Edit, assign, remove
 from gangproof.analysis.editing.steps import Phase, Step
 from gangproof.analysis.slots import room, slots
+from gangproof.runtime.english import counted, plural
 from gangproof.systems.remedies.node_objects import companions_of, for_node
 from gangproof.systems.remedies.scope import Scope, is_small
 from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
@@ -146,7 +147,7 @@ def _without_taints(node: Field, goes: Callable[[str], bool]) -> Edit:
 
 
 def _nodes(names: list[str]) -> str:
-    return f"{'nodes' if len(names) > 1 else 'node'} {sample(names)}"
+    return f"{plural('node', len(names))} {sample(names)}"
 
 
 def more_nodes(scope: Scope, groups: Sequence[TaskGroup], join: Join) -> Iterator[Setting]:
@@ -229,6 +230,6 @@ def added_nodes(scope: Scope, node: Node, join: Join, count: int, manifest: Fiel
     shown = [name for name in (VCORE, "memory", *filter(is_gpu, node.capacity)) if name in node.capacity]
     size = ", ".join(f"{resource_name(name)} {show(name, node.capacity[name])}" for name in shown)
     joining, edits = join(node, names)
-    text = f"add {count} {'nodes' if count > 1 else 'node'} like {node.name} ({size})"
+    text = f"add {counted(count, 'node')} like {node.name} ({size})"
     step = Step(Phase.GROW, by_hand=f"{text}, named {sample(names)}" if joining else text)
     return Change(text + joining, Risk.NODES, tuple(edits), tuple(additions), (step,))

@@ -10,11 +10,11 @@ from gangproof.analysis.editing.edits import END, Edit, assign, put
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.steps import Phase, Step, kubectl, restart
 from gangproof.analysis.editing.text import as_json, as_yaml
+from gangproof.runtime.english import plural
 from gangproof.systems.remedies.pods import intended
 from gangproof.systems.remedies.scope import Scope
 from gangproof.systems.remedies.setting import MORE_EVICTIONS, Change, Risk, Setting, one_of, priced
 from reference.cluster.settings.volcano import VolcanoSettings
-from reference.errors import plural
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import text_at
 from reference.manifests.volcano.configuration import KNOWN_ACTIONS, scheduler_conf

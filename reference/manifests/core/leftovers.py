@@ -6,9 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
+from gangproof.runtime.english import plural
 from reference.cluster import Caveat, Effect
 from reference.cluster.reasons import CaveatCode
-from reference.errors import plural, series
+from reference.errors import series
 from reference.manifests.core.objects import Object, timestamp, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import at

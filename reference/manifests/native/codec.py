@@ -42,7 +42,7 @@ from reference.cluster.controller import Controller
 from reference.cluster.loss_rules import LossRules
 from reference.cluster.neighbours import InterPodConstraints
 from reference.cluster.settings.kueue import PodSet
-from reference.manifests.native.old_caveats import effects_of_old
+from reference.manifests.native.upgrade import upgraded_caveat, upgraded_reason
 from reference.manifests.quantity import INT64_MAX
 from reference.parsing.document import Field, only_keys
 
@@ -124,9 +124,7 @@ def _record(info: inspect.DataclassType) -> Codec:
             raise field.invalid(str(error)) from None
         if isinstance(made, TaskGroup) and not made.max_pods:
             raise field.child("min_member", 0).error("a whole number, 1 or more")
-        if isinstance(made, Caveat) and "effects" not in values:
-            return replace(made, effects=effects_of_old(made.subject))
-        return made
+        return upgraded_caveat(made, values) if isinstance(made, Caveat) else made
 
     return Codec("a mapping", read, lambda v: {name: each.write(getattr(v, name)) for name, each in codecs.items()})
 
@@ -237,9 +235,7 @@ def _read_reason(field: Field) -> Reason:
     figure = Codec("text or a whole number", lambda f: f.value if type(f.value) is int else f.string())
     details: dict[str, int | str] = field.optional("details", _mapping(figure).read, {})
     text, code = field.need("text", "text").string(), field.need("code", "a code").choice(ReasonCode)
-    if code is ReasonCode.MISSING_OBJECT and text.startswith("PersistentVolumeClaim "):
-        details.setdefault("kind", "PersistentVolumeClaim")  # older releases wrote it only in the text
-    return Reason(text, code, **details)
+    return upgraded_reason(Reason(text, code, **details))
 
 
 def _read_effects(field: Field) -> Effect:

@@ -23,15 +23,14 @@ from dataclasses import replace
 from typing import Final, cast
 
 from reference.cluster import Application, Cluster, Node, Resources
-from reference.cluster.reasons import CaveatCode
 from reference.manifests.native.codec import codec_of
+from reference.manifests.native.upgrade import unread_work_of
 from reference.manifests.notices import Notices, PlaceOf
 from reference.parsing.document import Field
 
 FORMAT: Final = "cluster/v1"
 MARK: Final = "gangproof"
 _MAX_DEPTH: Final = 50
-_OLD_UNREAD_WORK: Final = "the pods that it would create are not counted"
 
 
 def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
@@ -50,9 +49,8 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
             raise queue.child("name", name).error(expected)
     content = {key: value for key, value in root.mapping().items() if key != MARK}
     cluster: Cluster = codec_of(Cluster).read(Field(root.document, root.path, content))
-    if "unread_work" not in content:  # older releases wrote only the caveats
-        unread = (c for c in cluster.caveats if c.code is CaveatCode.PARTIAL_LIST or c.text.endswith(_OLD_UNREAD_WORK))
-        cluster = replace(cluster, unread_work=tuple(sorted({each.subject for each in unread})))
+    if "unread_work" not in content:
+        cluster = replace(cluster, unread_work=unread_work_of(cluster.caveats))
     return cluster, dict(zip((node.name for node in cluster.nodes), root.list_of("nodes"), strict=True))
 
 

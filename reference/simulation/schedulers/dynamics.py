@@ -10,8 +10,8 @@ from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, Ru
 from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
-from reference.dynamics.deadlines import DEADLINE
 from reference.dynamics.pod_loss import PAST_DEADLINE
+from reference.dynamics.scheduler import TimerKind
 from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
@@ -192,7 +192,7 @@ class DynamicsScheduler:
                 self._expired.add(overdue)
                 self._change(self._model.controllers.losses.give_up(self._state, overdue, overdue))
             elif timer := self._due(now):
-                if timer.name == DEADLINE:
+                if timer.kind is TimerKind.DEADLINE:
                     self._expired.add(self._state.gangs[timer.gang].workload)
                 self._change(self._model.expire(self._state, timer))
             elif not self._state.is_idle or self._model.controllers.competing(self._state):
@@ -284,4 +284,4 @@ class DynamicsScheduler:
         ended, failed = self._model.workloads[self._workloads.pop(job)], self._state.failed
         cause = PAST_DEADLINE if ended.name in self._expired else Reason("its controller gave it up")
         cause = next((failed[name] for name in ended.gangs if name in failed), cause)
-        return Closed(job, Ending.REJECTED if cause.code is ReasonCode.REJECTED else Ending.KILLED, str(cause))
+        return Closed(job, Ending.REJECTED if cause.code is ReasonCode.REJECTED else Ending.KILLED, cause)

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator, Sequence
 
-from reference.cluster import Application, Cluster, Node
+from reference.cluster import Application, Cluster, Node, Reason, ReasonCode
 from reference.cluster.features import Feature
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.yunikorn.current.batch import NAME
 from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
+from reference.schedulers.yunikorn.current.timers import RESERVATION_TIMEOUT
 from reference.schedulers.yunikorn.options import NodeOrder
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 
@@ -98,4 +99,7 @@ def _changes(step: Step) -> Iterator[Change]:
         case StepKind.REJECT:
             yield Closed(name, Ending.REJECTED, step.reason)
         case StepKind.FAILED | StepKind.COMPLETED:  # ignored for a gang that has run
-            yield Closed(name, Ending.KILLED, step.reason or "its placeholders were lost with their nodes")
+            code = ReasonCode.PLACEHOLDER_TIMEOUT if step.reason == RESERVATION_TIMEOUT else ReasonCode.OTHER
+            yield Closed(
+                name, Ending.KILLED, Reason(step.reason or "its placeholders were lost with their nodes", code)
+            )

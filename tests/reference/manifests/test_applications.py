@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from reference.cluster import Constraints, GangState, Resources
+from reference.cluster.reasons import CaveatCode
 from reference.manifests import LoadResult, ManifestError
 from tests.helpers.reference.objects import YUNIKORN, gang, group, groups, node, pod
 
@@ -176,7 +177,7 @@ def test_pods_without_an_application(load_objects: Load) -> None:
         "yunikorn-default-autogen/auto",
         "yunikorn-default-autogen/nobody",
     ]
-    assert "other schedulers" in {each.subject for each in result.cluster.caveats}
+    assert CaveatCode.WAITING_UNDER_OTHER_SCHEDULER in {each.code for each in result.cluster.caveats}
 
 
 def test_finished_applications_are_skipped(load_objects: Load) -> None:

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from gangproof.output.document import Block, Bullets, Code, Details, Duration, Lines, Section, Table, Timed
-from gangproof.output.text import counted
 from gangproof.placements.compare.answer.gap import bound_text, objectives_text
 from gangproof.placements.compare.answer.losses import loss_lines
 from gangproof.placements.compare.answer.metrics import metrics_tables
@@ -22,6 +21,7 @@ from gangproof.placements.wording.nodes import folded_nodes, node_figure, node_t
 from gangproof.placements.wording.placement import incomplete_gangs
 from gangproof.placements.wording.running_jobs import running_jobs
 from gangproof.placements.wording.witness import free, left_out, merged_rows, whole_request
+from gangproof.runtime.english import counted
 from reference.cluster import Placement
 from reference.errors import series
 from solver_placement.comparison.requeues import moves_by_job

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof.output.answer import first_that_fits
 from gangproof.output.document import Block, Details, Heading, Headline, Lines
 from gangproof.output.notices import likely_mistakes_of, other_warnings
-from gangproof.output.text import counted, to_text
+from gangproof.output.text import to_text
 from gangproof.placements.compare.answer.details import GAP, WEIGHT, details, new_pods
 from gangproof.placements.compare.answer.metrics import compaction_table
 from gangproof.placements.compare.answer.notes import caveat_paragraphs, notes, shown_caveats
@@ -23,6 +23,7 @@ from gangproof.placements.compare.answer.table import (
     with_equal_rows_merged,
 )
 from gangproof.placements.wording.placement import release_line, validation_line
+from gangproof.runtime.english import counted
 from reference.errors import series
 
 if TYPE_CHECKING:

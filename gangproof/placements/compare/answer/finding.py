@@ -22,11 +22,26 @@ if TYPE_CHECKING:
 _OPTION_INDENT: Final = "    "
 
 
+class Setting(NamedTuple):
+    """Reads as "{instruction} {condition} that {effect}". Policies whose settings have one effect state it once."""
+
+    instruction: str
+    """Such as "Set nodesortpolicy.type to binpacking."."""
+    condition: str
+    """Such as "On this input,"."""
+    effect: str
+    """Such as "starts train and displaces none."."""
+
+
 class Change(NamedTuple):
     """Something to do. ``option`` makes gangproof run it."""
 
     text: str
     option: str = ""
+    setting: Setting | None = None
+    """The parts of ``text``, if it is a setting with its effect on this input."""
+    needs_own_code: bool = False
+    """Whether it only says that no setting is known."""
 
 
 @dataclass(slots=True)
@@ -57,7 +72,8 @@ class Finding:
             is_list = len(paragraphs) > 1
             if is_list:
                 yield Labelled(heading, "")
-            for text, option in paragraphs:
+            for change in paragraphs:
+                text, option = change.text, change.option
                 yield Bullets([text]) if is_list else Labelled(heading, text)
                 if option:
                     yield Only(Medium.TERMINAL, [_to_copy(option)])

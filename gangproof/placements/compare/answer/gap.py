@@ -6,10 +6,11 @@ from collections.abc import Iterator, Sequence
 from fractions import Fraction
 from typing import Final, TypedDict
 
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import loss_clause
 from gangproof.placements.compare.answer.regrets import phase_noun
 from gangproof.placements.wording.amounts import amount_text
+from gangproof.runtime.english import counted
 from reference.cluster import VCORE, Resources
 from reference.errors import sample, series
 from reference.manifests.quantity import is_gpu

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from gangproof.output.text import counted
 from gangproof.placements.compare.answer.regrets import amount_in_phase, decision_text
 from gangproof.placements.wording.amounts import amount_text
+from gangproof.runtime.english import counted
 from reference.cluster import PODS, Cluster
 from reference.errors import series
 from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from gangproof.output.document import Block, Code, Lines, Section, Table
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.errors import series
 

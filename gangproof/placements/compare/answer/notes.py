@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.compare.answer.finding import Subject, verb
 from gangproof.placements.compare.answer.gap import (
     doubt_text,
@@ -17,6 +17,7 @@ from gangproof.placements.compare.answer.gap import (
 from gangproof.placements.compare.answer.regrets import amount_in_phase
 from gangproof.placements.compare.dropped_rules import DroppedRule
 from gangproof.placements.wording.placement import caveat_lines, doubts_first
+from gangproof.runtime.english import counted
 from reference.cluster import Caveat
 from reference.cluster.features import Feature
 from reference.errors import one_line, series

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.text import counted
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
-from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, NO_SETTING, answer, worth_an_answer
-from gangproof.placements.compare.answer.settings import ON_THIS_INPUT
+from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, answer, worth_an_answer
 from gangproof.placements.wording.amounts import amount_text
+from gangproof.runtime.english import counted
 from reference.errors import series
 from solver_placement.comparison.results import PolicyResult
 
@@ -103,18 +102,19 @@ def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[C
     "A. On this input, that starts train." and "B. On this input, that starts train." become "A.", "B." and
     "On this input, each setting starts train."
     """
-    options: dict[str, dict[str, str]] = {}  # by the text of a change, and by policy
+    options: dict[Change, dict[str, str]] = {}  # by the change without its option, and by policy
     for result, finding in alike:
-        for text, option in finding.changes:
-            options.setdefault(text, {})[result.name] = option
-    settings = [text for text, own in options.items() if any(own.values())]
-    effects = {text.partition(ON_THIS_INPUT)[2] for text in settings}
-    effect = effects.pop() if len(effects) == 1 < len(settings) else ""
-    for text, own in options.items():
-        if settings and text.endswith(NO_SETTING):
+        for change in finding.changes:
+            options.setdefault(change._replace(option=""), {})[result.name] = change.option
+    settings = [change.setting for change, own in options.items() if any(own.values())]
+    effects = {setting and (setting.condition, setting.effect) for setting in settings}
+    common_effect = effects.pop() if len(effects) == 1 < len(settings) else None
+    for change, own in options.items():
+        if settings and change.needs_own_code:
             continue
         who = f"{series(own, _MAX_NAMES)}: " * (len(own) < len(alike))
-        shown = text.removesuffix(f" {ON_THIS_INPUT}{effect}") if effect else text
+        shown = change.setting.instruction if common_effect and change.setting else change.text
         yield Change(who + shown, " ".join(filter(None, own.values())))
-    if effect:
-        yield Change(ON_THIS_INPUT + effect.replace(" that ", " each setting ", 1))
+    if common_effect:
+        condition, effect = common_effect
+        yield Change(f"{condition} each setting {effect}")

@@ -11,12 +11,12 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Details, Figure
-from gangproof.output.text import counted
 from gangproof.placements.compare.answer.finding import Subject
 from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, answer, explained_policies
 from gangproof.placements.compare.answer.table import optima
 from gangproof.placements.figures.key import Key
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
+from gangproof.runtime.english import counted
 from reference.cluster import Placement
 from solver_placement.comparison.regrets import Regret
 from solver_placement.comparison.results import PolicyResult

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.text import counted
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
 from gangproof.placements.compare.answer.gap import (
     doubt_text,
@@ -23,6 +22,7 @@ from gangproof.placements.compare.answer.regrets import amount_in_phase, decisio
 from gangproof.placements.compare.answer.settings import setting_change
 from gangproof.placements.compare.answer.stranded import deficit_text, requeue_text, stranded_finding
 from gangproof.placements.wording.amounts import amount_text
+from gangproof.runtime.english import counted
 from reference.cluster import ReasonCode
 from reference.errors import series
 from reference.framework.registry import is_external
@@ -34,7 +34,6 @@ if TYPE_CHECKING:
     from gangproof.placements.compare.result import Compared
 
 MAX_EXPLAINED_POLICIES: Final = 3
-NO_SETTING: Final = "No setting is known for this policy."
 _EXPLAIN_PENDING: Final = "`gangproof explain-pending` shows what would start a gang."
 _AVOID_THE_CACHE: Final = "Give each kind of pod a role of its own (volcano.sh/task-spec), or turn off that cache."
 
@@ -136,7 +135,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
     if not (changes or subject.result.stranding):
         has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
         choice = "cards or nodes" if has_cards else "nodes"
-        changes = [Change(f"The choice of {choice}. {NO_SETTING}")]
+        changes = [Change(f"The choice of {choice}. No setting is known for this policy.", needs_own_code=True)]
     return Finding(lost, why, changes, next(iter(losses.decisions.values()), None))
 
 

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from gangproof.output.text import counted
 from gangproof.placements.wording.amounts import amount_text, resource_noun
+from gangproof.runtime.english import counted
 from reference.cluster import Assignment, Cluster
 from reference.cluster.node import DEVICE
 from reference.errors import series

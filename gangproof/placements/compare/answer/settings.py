@@ -5,11 +5,11 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 
-from gangproof.output.text import counted
-from gangproof.placements.compare.answer.finding import Change, Subject, verb
+from gangproof.placements.compare.answer.finding import Change, Setting, Subject, verb
 from gangproof.placements.compare.helpful_setting import HelpfulSetting, SettingTrials
 from gangproof.placements.compare.pod_replay import PodReplay, ReplayedSetting
 from gangproof.placements.wording.amounts import amount_text
+from gangproof.runtime.english import capitalised, counted
 from reference.cluster import MEMORY
 from reference.cluster.edits import own_foreign_pods
 from reference.cluster.owners import UNLISTED
@@ -18,8 +18,6 @@ from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from solver_placement.comparison.scarce_resource import CPU, amount_of
 from solver_placement.disruption import was_placed
 
-ON_THIS_INPUT = "On this input"
-"""Begins the effect of a setting."""
 _REPLAY = "a replay of the running pods"
 
 
@@ -85,13 +83,7 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Ch
         return Change(f"No placement setting is advised: the best {effect}.{untried}")
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
-    opening = f"{ON_THIS_INPUT} with ties broken {subject.tie_rule}," if _rests_on_names(best) else f"{ON_THIS_INPUT},"
-    if stated == best.policy:
-        opening += " the same setting"
-    elif stated and subject.brief:
-        opening += " the setting below (see --verbose)"
-    else:
-        opening = f"{best.text[0].upper()}{best.text[1:]}. {opening} that"
+    condition = f"On this input with ties broken {subject.tie_rule}," if _rests_on_names(best) else "On this input,"
     effect = f"starts {subject.names(best.started)}"
     harms = list(_harms(subject, best))
     effect += f", but {series(harms)}" if harms else " and displaces none"
@@ -99,9 +91,14 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Ch
         effect += (
             f": {amount_text(resource, abs(best.gain))} {'less' if best.gain < 0 else 'more'}{' in all' * bool(harms)}"
         )
-    sentences = [f"{opening} {effect}.", *_tie_sentences(subject, best)]
-    text = " ".join(sentences) + ("" if subject.brief else untried)
-    return Change(text, "" if stated == best.policy else _option(best.policy))
+    effect = " ".join([f"{effect}.", *_tie_sentences(subject, best)]) + ("" if subject.brief else untried)
+    if stated == best.policy:
+        return Change(f"{condition} the same setting {effect}")
+    if stated and subject.brief:
+        return Change(f"{condition} the setting below (see --verbose) {effect}", _option(best.policy))
+    instruction = f"{capitalised(best.text)}."
+    text = f"{instruction} {condition} that {effect}"
+    return Change(text, _option(best.policy), Setting(instruction, condition, effect))
 
 
 def _harms(subject: Subject, setting: HelpfulSetting) -> Iterator[str]:

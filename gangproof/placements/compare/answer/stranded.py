@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from gangproof.output.text import counted
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject
 from gangproof.placements.compare.answer.moves import plan_text
 from gangproof.placements.compare.answer.settings import replay_change
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.placements.wording.running_jobs import moved_jobs
+from gangproof.runtime.english import counted
 from reference.cluster import Move
 from reference.cluster.amounts import resource_name
 from reference.cluster.distinct_nodes import needs_distinct_nodes

@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof.inputs.about import DESIGN, DESIGN_POLICY
 from gangproof.output.document import Table
-from gangproof.output.text import counted, percent
+from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import loss_range
 from gangproof.placements.compare.answer.regrets import phase_noun
 from gangproof.placements.compare.rows import amount_started
 from gangproof.placements.wording.amounts import amount_text, resource_noun
+from gangproof.runtime.english import counted
 from reference.cluster import Cluster, Placement
 from solver_placement.answer import Phase, Solution
 from solver_placement.comparison.requeues import moves_by_job

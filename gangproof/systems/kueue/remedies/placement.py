@@ -8,12 +8,13 @@ from typing import Final
 from gangproof.analysis.editing.edits import END, Edit, assign, remove
 from gangproof.analysis.editing.steps import Phase, create, kubectl, merge, target
 from gangproof.analysis.slots import slots
+from gangproof.runtime.english import plural
 from gangproof.systems.kueue.remedies.objects import KueueObjects, has_flavor
 from gangproof.systems.remedies.nodes import HOSTNAME
 from gangproof.systems.remedies.pods import blocking_taints, closest, toleration
 from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of, switch
 from reference.cluster import Application, Node, ReasonCode, TaskGroup
-from reference.errors import plural, sample
+from reference.errors import sample
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.kueue import GROUP

@@ -4,11 +4,12 @@ from collections.abc import Iterator
 from typing import Final
 
 from gangproof.analysis.editing.edits import Edit, assign, remove
+from gangproof.runtime.english import plural
 from gangproof.systems.kueue.loop_changes import PREEMPTION_LIMITS
 from gangproof.systems.kueue.remedies.objects import KueueObjects
 from gangproof.systems.remedies.setting import Change, Risk
 from reference.cluster.settings.kueue import QueueSpec
-from reference.errors import plural, sample
+from reference.errors import sample
 from reference.manifests.core.objects import Object
 
 _PRICE: Final = "a gang can take its resources back in fewer cases"

@@ -9,6 +9,7 @@ from functools import partial
 from typing import NamedTuple
 
 from gangproof.analysis.editing.edits import END, assign
+from gangproof.runtime.english import plural
 from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, has_flavor, quotas_of, requested_resources
 from gangproof.systems.remedies.setting import (
     MORE_EVICTIONS,
@@ -28,7 +29,7 @@ from reference.cluster.amounts import exact, resource_name
 from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.settings.kueue import ResourceFlavor
 from reference.cluster.unstated import is_unstated
-from reference.errors import plural, sample
+from reference.errors import sample
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue import GROUP

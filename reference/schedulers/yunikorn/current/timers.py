@@ -15,6 +15,9 @@ from reference.schedulers.yunikorn.current.messages import AddApplication, Termi
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
+RESERVATION_TIMEOUT = "ResourceReservationTimeout"
+"""YuniKorn's message when the placeholders of a gang time out."""
+
 
 def timeout_of(message: AddApplication, now: int) -> int:
     """Return the placeholder timeout (default: 15 minutes), less the time since the application was created."""
@@ -71,9 +74,7 @@ def placeholder_timeout(partition: PartitionState, app: Application) -> None:
 
 def _give_up_reserving(partition: PartitionState, app: Application) -> None:
     hard, repaired = app.style is GangStyle.HARD, partition.options.repaired
-    life_cycle.handle(
-        partition, app, ApplicationEvent.FAIL if hard else ApplicationEvent.RESUME, "ResourceReservationTimeout"
-    )
+    life_cycle.handle(partition, app, ApplicationEvent.FAIL if hard else ApplicationEvent.RESUME, RESERVATION_TIMEOUT)
     app.given_up = True
     keeps_reals = repaired and not hard
     taken = [r for r in app.allocations.values() if r.placeholder or not repaired]

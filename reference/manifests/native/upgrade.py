@@ -1,13 +1,18 @@
-"""The effects of a caveat in a cluster/v1 file that has only its subject, as those of releases before ``effects`` do.
+"""Upgrades what earlier releases wrote in a cluster/v1 file, as it is read.
 
-These tables record what the subjects meant when the files were written. Do not add to them.
+Those releases stored some facts only in a subject or a sentence. This is the one place that reads such text. Its tables
+and phrases record what was written then, so they must not follow a change of today's wording.
 """
 
 from __future__ import annotations
 
+import re
+from collections.abc import Container, Iterable
+from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Effect
+from reference.cluster import Caveat, Effect, Reason, ReasonCode
+from reference.cluster.reasons import CaveatCode
 
 _HARMLESS: Final = (
     "affinity", "minimum", "minResource", "percentage-nodes-to-find", "percentageOfNodesToScore", "role minimum",
@@ -65,7 +70,38 @@ _BY_PREFIX: Final = {
 }
 
 
-def effects_of_old(subject: str) -> Effect:
-    """Return the effects that a subject had."""
+def upgraded_caveat(caveat: Caveat, stored_keys: Container[str]) -> Caveat:
+    """Fill in the fields that the stored caveat lacks, and give it today's subject."""
+    if "effects" not in stored_keys:
+        caveat = replace(caveat, effects=_effects_of(caveat.subject))
+    if caveat.subject == "other schedulers" and "its waiting" in caveat.text:
+        caveat = replace(caveat, subject=CaveatCode.WAITING_UNDER_OTHER_SCHEDULER.value)
+    if "names" not in stored_keys and caveat.code in (CaveatCode.VALIDATING_POLICY, CaveatCode.MUTATING_POLICY):
+        caveat = replace(caveat, names=_policy_names(caveat))
+    return caveat
+
+
+def upgraded_reason(reason: Reason) -> Reason:
+    """Add the kind of a missing claim, which only the text had."""
+    if reason.code is ReasonCode.MISSING_OBJECT and reason.startswith("PersistentVolumeClaim "):
+        return Reason(reason, reason.code, **{"kind": "PersistentVolumeClaim", **reason.details})
+    return reason
+
+
+def unread_work_of(caveats: Iterable[Caveat]) -> tuple[str, ...]:
+    """Return ``Cluster.unread_work`` for a file that has only the caveats."""
+    ending = "the pods that it would create are not counted"
+    unread = (caveat for caveat in caveats if caveat.code is CaveatCode.PARTIAL_LIST or caveat.text.endswith(ending))
+    return tuple(sorted({caveat.subject for caveat in unread}))
+
+
+def _policy_names(caveat: Caveat) -> tuple[str, ...]:
+    """The text began like "ValidatingAdmissionPolicy a, b and c may apply". A long list was cut short."""
+    start, found, _ = caveat.text.partition(" may apply to workloads, and ")
+    names = re.split(", | and ", start.removeprefix(f"{caveat.subject} "))
+    return tuple(names) if found and not names[-1].endswith(" more") else ()
+
+
+def _effects_of(subject: str) -> Effect:
     by_prefix = (effects for prefixes, effects in _BY_PREFIX.items() if subject.startswith(prefixes))
     return _BY_SUBJECT.get(subject, next(by_prefix, Effect.BLOCKS))
