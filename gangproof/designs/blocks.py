@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from gangproof.output.document import Block, Details, Hint, Lines, Medium, Only, Section, Status, Table
+from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.output.text import counted
+from model.results.exclusion import Exclusion
 from model.results.leading import MainVerdict
 from model.results.property_verdict import BUILT_IN_CLAIMS
 from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, PropertyVerdict
-from model.results.wording import assignment, with_subject
+from model.results.wording import assignment, listed_briefly, with_subject
 from specs._support.design_rules import description
 
 
@@ -120,3 +121,11 @@ def changes_in_force(changes: Sequence[str]) -> Block:
         "and the cells below it."
     )
     return Only(Medium.TERMINAL | Medium.NOTEBOOK, [Section(title, [Lines(changes)])] if changes else [])
+
+
+def exclusion_lines(exclusion: Exclusion) -> Lines:
+    """Return the advice on how to leave out the set of a violation."""
+    lines: list[Block] = []
+    if exclusion.missing_actions:
+        lines.append(f"In this set, {listed_briefly(exclusion.missing_actions)} can never happen.")
+    return Lines([*lines, Section(exclusion.advice, [Code(exclusion.code)])])

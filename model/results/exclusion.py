@@ -4,11 +4,10 @@ A violation at a set that the checker has picked always counts. But that set may
 that cannot fit. Only the author knows whether the design is meant for it, so the answer shows what to write if not.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from gangproof.output.document import Block, Code, Lines, Section
-from model.results.wording import format_values, listed_briefly
+from model.results.wording import format_values
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,10 +34,3 @@ class Exclusion:
     def code(self) -> str:
         """What to write."""
         return self.line or self.assumption or format_values(self.switches)
-
-    def blocks(self) -> Iterator[Block]:
-        """Yield the advice for an answer."""
-        sign = (
-            [f"In this set, {listed_briefly(self.missing_actions)} can never happen."] if self.missing_actions else []
-        )
-        yield Lines([*sign, Section(self.advice, [Code(self.code)])])

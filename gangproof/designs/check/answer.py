@@ -24,6 +24,7 @@ from gangproof.designs.blocks import (
     all_properties,
     changes_in_force,
     claim_sentences,
+    exclusion_lines,
     heading,
     instance_text,
     run_blocks,
@@ -33,8 +34,8 @@ from gangproof.designs.check.costs import cost_blocks
 from gangproof.designs.check.coverage import vacuity_blocks
 from gangproof.designs.check.headline import headline_block
 from gangproof.designs.check.properties import others_in_brief, property_tables
+from gangproof.designs.verdict_text import draws_statistics, told_violation
 from gangproof.output.document import Block, Code, Hint, Lines, Section, Table
-from model.results.headline import draws_statistics, told_violation
 from model.results.leading import traced_violations
 from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
@@ -68,7 +69,7 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
     yield from cost_blocks(verdict.costs, shown_cost)
     yield from _closing(verdict, verbose=verbose)
     if verdict.draws and verdict.draws.exclusion and told == verdict.leading_violation:
-        yield from verdict.draws.exclusion.blocks()
+        yield exclusion_lines(verdict.draws.exclusion)
 
 
 def how_to_repeat(command: str) -> Section:

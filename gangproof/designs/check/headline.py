@@ -4,16 +4,16 @@
     HOLDS: every property. 144 states (0.05 s).
     HOLDS: every property. 144 distinct states, 408 transitions, depth 9 (0.01 s, compiled in 0.04 s).    verbose
 
-`model.results.headline` words the reason. This file adds the figures.
+`gangproof.designs.verdict_text` words the reason. This file adds the figures.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+from gangproof.designs.verdict_text import finding_text, told_violation
 from gangproof.output.document import Duration, Headline, Timed
 from gangproof.output.text import counted
-from model.results.headline import finding_text, told_violation
 from model.results.verdict import Verdict
 
 _STATES_FOR_BYTES: Final = 10_000

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NotRequired
+from typing import NotRequired
 
+from gangproof.designs.check.record import CheckRecord
 from gangproof.designs.reproduction.result import ManifestsJson
 from model.results.costs import TotalJson
 from model.results.json_types.checks import VerdictJson
 from model.results.json_types.common import PropertyJson
 from model.results.json_types.sets import DrawsJson, RangesJson
 from model.results.property_verdict import properties_json
-
-if TYPE_CHECKING:
-    from gangproof.designs.check.result import Checked
 
 
 class ScopeJson(VerdictJson):
@@ -47,7 +45,7 @@ class CheckAnswer(VerdictJson):
     costs: NotRequired[dict[str, TotalJson]]
 
 
-def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
+def check_answer(result: CheckRecord, shown: str | None = None) -> CheckAnswer:
     """Write the answer of ``check``."""
     shown = None if shown in result.costs else shown  # a cost has its run under its own key
     traced = result.scope_of(result[shown] if shown else result.first_violation)

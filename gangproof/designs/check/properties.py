@@ -23,9 +23,9 @@ from gangproof.designs.blocks import (
     properties_table,
 )
 from gangproof.designs.check.coverage import unseen_blocks
+from gangproof.designs.verdict_text import named_beside, remarks
 from gangproof.output.document import Block, Hint, Lines, Table
 from gangproof.output.text import counted
-from model.results.headline import named_beside, remarks
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import MAX_NAMES
 

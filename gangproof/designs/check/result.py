@@ -4,26 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
-from pathlib import Path
 
 from gangproof.designs.check.answer import how_to_repeat, verdict_blocks
 from gangproof.designs.check.json import check_answer
-from gangproof.designs.reproduction.result import Manifests
+from gangproof.designs.check.record import CheckRecord
 from gangproof.output.answer import Answer, Json, as_markdown
 from gangproof.output.document import Block, Hint, Lines
 from gangproof.output.rows import Row, searched_rows
 from gangproof.runtime.errors import UsageError
-from model.results.verdict import Verdict
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
-class Checked(Answer, Verdict):
+class Checked(Answer, CheckRecord):
     """A verdict for each property. ``result[name]`` is that of one, with its trace."""
 
-    checkpoint: Path | None = None
-    """The checkpoint that this run wrote."""
-    manifests: Manifests | None = None
-    """What the option ``manifests`` wrote and found."""
     commands: Mapping[str, str] = field(default_factory=dict, compare=False)
     """For each property with a trace, the command or the call in Python that shows that run again."""
     find_rows: Callable[[float | None], list[dict[str, object]]] | None = field(default=None, compare=False)

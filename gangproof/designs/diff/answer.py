@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING
 
-from gangproof.designs.blocks import changes_in_force, instance_text, warning_lines
+from gangproof.designs.blocks import changes_in_force, exclusion_lines, instance_text, warning_lines
 from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
 from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_healed
 from gangproof.designs.diff.ranges_counts import examples, property_table
+from gangproof.designs.diff.record import DiffRecord
 from gangproof.designs.diff.runs import (
     begins_with,
     failing_run,
@@ -27,11 +27,8 @@ from model.results.doubts import ResultCode
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
 
-if TYPE_CHECKING:
-    from gangproof.designs.diff.result import Diffed
 
-
-def diff_blocks(found: Diffed, shown: str | None) -> Iterator[Block]:
+def diff_blocks(found: DiffRecord, shown: str | None) -> Iterator[Block]:
     """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
     sides = map(_side, ("old", "new"), found.names, (found.old, found.new), strict=True)
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *below_headline(found)])
@@ -64,7 +61,7 @@ def diff_blocks(found: Diffed, shown: str | None) -> Iterator[Block]:
         part = found.part_with(found[healed[0]].old)
         yield healed_briefly(part, healed[0], found.where(part))
     if found.draws is not None and found.draws.exclusion is not None:
-        yield from found.draws.exclusion.blocks()
+        yield exclusion_lines(found.draws.exclusion)
     yield advice_on_doubt(found)
     yield other_violations(found, name)
 
@@ -113,7 +110,7 @@ def other_violations(found: Difference, shown: str | None) -> Block:
     )
 
 
-def other_runs(found: Diffed, *, failing: str | None, healed: str | None) -> Iterator[Details]:
+def other_runs(found: DiffRecord, *, failing: str | None, healed: str | None) -> Iterator[Details]:
     """Yield the runs of the other properties, folded away."""
     for change in found.counterexamples:
         if change.name != failing:
@@ -127,7 +124,7 @@ def other_runs(found: Diffed, *, failing: str | None, healed: str | None) -> Ite
             yield Details(f"A run that {gain} {name}", blocks)
 
 
-def _placed(found: Diffed, part: Difference, run: Callable[..., Iterator[Block]], name: str) -> Iterator[Block]:
+def _placed(found: DiffRecord, part: Difference, run: Callable[..., Iterator[Block]], name: str) -> Iterator[Block]:
     return run(part, name, lead=f"This run is {found.where(part)}." if part.place.scope else "")
 
 
@@ -147,7 +144,7 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
     return f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})"
 
 
-def below_headline(found: Diffed) -> Iterator[Block]:
+def below_headline(found: DiffRecord) -> Iterator[Block]:
     """Yield the sentence on the sets that were compared, and the command for the one that decides."""
     if found.broken_scopes:
         yield _repetition(found.broken_scopes[0].command)
@@ -162,7 +159,7 @@ def _repetition(command: str) -> Lines:
     return Lines([Only(~Medium.COMMENT, [one_line]), Only(Medium.COMMENT, ["To repeat it:", Code(command)])])
 
 
-def _counts_of_draws(found: Diffed, told: list[Fact]) -> Iterator[Block]:
+def _counts_of_draws(found: DiffRecord, told: list[Fact]) -> Iterator[Block]:
     if found.draws is None or found.counts is None or found.counts.sets <= 1:
         return
     headings, rows = property_table(found.counts)

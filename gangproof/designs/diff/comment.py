@@ -10,10 +10,11 @@ Its words are the docstrings of the spec. It has no guard and no listing, becaus
 
 import itertools
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.designs.check.costs import calls_text
 from gangproof.designs.diff.answer import healed_names, notes
+from gangproof.designs.diff.record import DiffRecord
 from gangproof.designs.diff.runs import begins_with, healing
 from gangproof.output.document import Block, Bullets, Heading, Headline, Step, Steps
 from gangproof.output.text import counted
@@ -27,9 +28,6 @@ from model.language.terms.properties import DEADLOCK_FREE
 from model.results.property_verdict import BUILT_IN_CLAIMS
 from model.results.trace import NamedState, Trace, show
 from model.results.wording import format_values, listed_briefly
-
-if TYPE_CHECKING:
-    from gangproof.designs.diff.result import Diffed
 
 _SECTIONS: Final = {
     "What it repairs": {FactKind.HEALED: "no longer fails", FactKind.BETTER: "still fails, but in fewer runs"},
@@ -49,7 +47,7 @@ _MAX_CHANGES: Final = 4
 """In one step. A cycle may change every gang."""
 
 
-def comment_blocks(found: Diffed, shown: str | None, *, opening: Sequence[Block], costs: Block) -> Iterator[Block]:
+def comment_blocks(found: DiffRecord, shown: str | None, *, opening: Sequence[Block], costs: Block) -> Iterator[Block]:
     """Yield the comment, with the run of the property ``shown`` or the one that matters most."""
     yield Headline(f"{found.label}: {found.reason}.")
     yield _what_was_compared(found)
@@ -67,7 +65,7 @@ def comment_blocks(found: Diffed, shown: str | None, *, opening: Sequence[Block]
     yield from notes(found)
 
 
-def _what_was_compared(found: Diffed) -> str:
+def _what_was_compared(found: DiffRecord) -> str:
     sides = []
     for name, verdict in zip(found.names, (found.old, found.new), strict=True):
         sides.append(" ".join(filter(None, [name, format_values(found.fixed_parameters(verdict))])))
@@ -89,7 +87,7 @@ def _tally_of_one(found: Difference) -> Tally:
     return tally
 
 
-def _items(found: Diffed, tally: Tally, sentences: dict[FactKind, str]) -> Iterator[str]:
+def _items(found: DiffRecord, tally: Tally, sentences: dict[FactKind, str]) -> Iterator[str]:
     """Yield what became of each property. One that has several facts is described only the first time."""
     described: set[str] = set()
     for kind, sentence in sentences.items():
@@ -127,7 +125,7 @@ def _claim(part: Difference, name: str) -> str:
 # ---- the run
 
 
-def _one_run(found: Diffed, shown: str | None) -> Iterator[Block]:
+def _one_run(found: DiffRecord, shown: str | None) -> Iterator[Block]:
     """A new fault comes first, then a run that no longer fails, an old fault, and a run that only one spec has."""
     part: Difference
     gains = [(part, name) for part in found.scopes or [found] for name in healed_names(part)]
@@ -157,7 +155,7 @@ def _one_run(found: Diffed, shown: str | None) -> Iterator[Block]:
         yield from _other_runs(found, trace)
 
 
-def _other_runs(found: Diffed, told: Trace) -> Iterator[str]:
+def _other_runs(found: DiffRecord, told: Trace) -> Iterator[str]:
     """Yield a sentence for a run that only one spec has, unless the run that is ``told`` begins with it."""
     for runs in found.comparisons:
         if runs.trace is not None and runs.trace.steps and not begins_with(told, runs.trace):
@@ -165,7 +163,9 @@ def _other_runs(found: Diffed, told: Trace) -> Iterator[str]:
             yield f"This is possible only {'before' if runs.side == 'old' else 'after'} the change: {calls}."
 
 
-def _run(found: Diffed, part: Difference, trace: Trace, machine: Machine, parting: Parting | None) -> Iterator[Block]:
+def _run(
+    found: DiffRecord, part: Difference, trace: Trace, machine: Machine, parting: Parting | None
+) -> Iterator[Block]:
     if len(found.scopes) > 1:
         yield f"This run is {_where(part)}."
     if trace.story is not None:

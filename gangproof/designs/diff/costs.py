@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.designs.check.costs import figure_text
+from gangproof.designs.diff.record import DiffRecord
 from gangproof.output.document import Block, Details, Hint, Lines, Medium, Only, Table
 from gangproof.output.text import counted
 from model.difference.evidence import MostCalls
@@ -14,9 +15,6 @@ from model.difference.result import Shift
 from model.results.covered import in_sets
 from model.results.wording import listed
 
-if TYPE_CHECKING:
-    from gangproof.designs.diff.result import Diffed
-
 _MAX_ACTIONS: Final = 5
 """When a loop comes or goes, the figures of all its actions change."""
 _MAX_ACTIONS_OF_MANY_SETS: Final = 3
@@ -24,7 +22,7 @@ _MAX_ACTIONS_OF_MANY_SETS: Final = 3
 _HEADINGS: Final = ("in one run, at most", "before", "after")
 
 
-def cost_table(found: Diffed, among: str = "", *, prefers_named: bool = False) -> Block:
+def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = False) -> Block:
     """The spec's own costs, and the first actions whose most calls change. ``prefers_named`` omits those if it can.
 
     If the answer is about several sets, ``among`` says which. A figure then has a row for each direction.
@@ -58,20 +56,20 @@ def cost_table(found: Diffed, among: str = "", *, prefers_named: bool = False) -
     return Lines(blocks)
 
 
-def _row(found: Diffed, shift: Shift) -> tuple[str, ...]:
+def _row(found: DiffRecord, shift: Shift) -> tuple[str, ...]:
     direction = "rises" if shift.figures.increase > 0 else "falls"
     where = f"{direction} in {in_sets(shift.sets)}; most {found.where(shift.example)}"
     return shift.name, *map(figure_text, shift.figures), where
 
 
-def costed_sets(found: Diffed) -> str:
+def costed_sets(found: DiffRecord) -> str:
     """Name the sets whose figures are known, or nothing for a diff of one set."""
     if found.draws is not None and found.counts is not None and found.counts.sets > 1:
         return f"the {in_sets(found.counts.sets)} that had a diff of their own"
     return in_sets(sum(bool(part.most_calls) for part in found.scopes)) if len(found.scopes) > 1 else ""
 
 
-def same_costs(found: Diffed) -> str:
+def same_costs(found: DiffRecord) -> str:
     """Say so if the runs differ and no figure does. Otherwise a reader may think that the figures are unknown."""
     is_known = not found.draws and all(part.most_calls for part in found.scopes or [found])
     if is_known and not found.costs and any(runs.trace is not None for runs in found.comparisons):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict, cast
 
+from gangproof.designs.diff.record import DiffRecord
 from gangproof.runtime.diagnostic import DiagnosticJson, diagnostics_json
 from model.difference.facts import Fact, FactKind
 from model.results.json_types.common import OutcomeJson, SpecJson
@@ -12,7 +13,6 @@ from model.results.json_types.sets import DrawsJson, RangesJson
 from model.results.json_types.traces import EvidenceJson, StepJson
 
 if TYPE_CHECKING:
-    from gangproof.designs.diff.result import Diffed
     from model.difference import Inclusion, PropertyChange
     from model.difference.over_ranges.changes import RangeCounts
     from model.difference.result import Shift
@@ -208,7 +208,7 @@ class DiffAnswer(DifferenceJson):
     directions: NotRequired[DirectionsJson | None]
 
 
-def diff_answer(result: Diffed) -> DiffAnswer:
+def diff_answer(result: DiffRecord) -> DiffAnswer:
     """Write the answer of ``diff``."""
     scopes: list[ScopeDifferenceJson] = [
         {"name": part.place.scope.name, "doc": part.place.scope.doc, **_difference(part)}
@@ -252,7 +252,7 @@ def _directions(tally: Tally, shifts: Sequence[Shift]) -> DirectionsJson:
     return {"sets": tally.sets, "properties": properties, "figures": figures}
 
 
-def _changes(changes: RangeCounts, result: Diffed) -> ChangesJson:
+def _changes(changes: RangeCounts, result: DiffRecord) -> ChangesJson:
     return {
         **changes.covered.to_json(),
         "changes": cast("dict[str, PropertyCountsJson]", changes.changes),
@@ -270,7 +270,7 @@ def _changes(changes: RangeCounts, result: Diffed) -> ChangesJson:
     }
 
 
-def _difference(result: Diffed) -> DifferenceJson:
+def _difference(result: DiffRecord) -> DifferenceJson:
     unhealed = {} if result.draws is None else result.draws.exceptions.unhealed
     return {
         "verdict": result.outcome.value,

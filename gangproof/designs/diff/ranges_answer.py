@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import instance_text
 from gangproof.designs.diff.answer import advice_on_doubt, healed_names, notes, other_runs, other_violations
@@ -11,6 +10,7 @@ from gangproof.designs.diff.comment import comment_blocks
 from gangproof.designs.diff.costs import cost_table
 from gangproof.designs.diff.ranges_counts import cost_in_sound_sets, examples, property_table
 from gangproof.designs.diff.ranges_headline import extent, lead_in, remarks
+from gangproof.designs.diff.record import RangesDiffRecord
 from gangproof.designs.diff.runs import failing_run, healed_briefly
 from gangproof.output.document import Block, Code, Headline, Lines, Patch, Section, Table
 from gangproof.output.text import to_text
@@ -20,14 +20,11 @@ from model.difference.result import Difference
 from model.results.covered import in_sets
 from model.results.wording import listed_briefly, with_subject
 
-if TYPE_CHECKING:
-    from gangproof.designs.diff.result import DiffedInRanges
-
 _MAX_EDIT_LINES = 6
 """Enough for two guards. With more, the counts would scroll out of sight."""
 
 
-def ranges_blocks(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
+def ranges_blocks(found: RangesDiffRecord, shown: str | None) -> Iterator[Block]:
     """Yield the answer, with the run of the property ``shown`` or of one that is violated."""
     sides = (
         with_subject(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}", verdict.background.about)
@@ -58,7 +55,7 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
     yield from other_runs(found, failing=name, healed=None)
 
 
-def ranges_comment(found: DiffedInRanges, shown: str | None) -> Iterator[Block]:
+def ranges_comment(found: RangesDiffRecord, shown: str | None) -> Iterator[Block]:
     """Yield the same as a comment."""
     opening = [" ".join([extent(found), *(remark for remark in remarks(found) if isinstance(remark, str))])]
     table = cost_table(found, _costed_sets(found.ranges), prefers_named=True)
@@ -76,7 +73,7 @@ def _costed_sets(changes: RangeCounts) -> str:
     return f"the {in_sets(changes.costed)} that had a diff of their own"
 
 
-def _first_gain(found: DiffedInRanges) -> Fact | None:
+def _first_gain(found: RangesDiffRecord) -> Fact | None:
     """The fact whose example has the run that no longer fails."""
     parts = found.ranges.tally.examples
     for name in sorted((change.name for change in found.properties), key=found.is_secondary):

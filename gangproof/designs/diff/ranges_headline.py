@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from gangproof.designs.diff import headline, ranges_counts
+from gangproof.designs.verdict_text import advice_on_rule
 from gangproof.output.document import Block
 from model.difference.evidence import NO_EFFECT
 from model.difference.facts import FactKind
@@ -14,7 +15,6 @@ from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.property_change import Change, Trend
 from model.difference.result import Difference
 from model.results.covered import in_sets
-from model.results.headline import advice_on_rule
 from model.results.verdict import Outcome
 from model.results.wording import listed, listed_briefly
 

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from gangproof.designs.check.result import Checked
-from gangproof.designs.diff import headline, ranges_headline
 from gangproof.designs.diff.answer import below_headline, diff_blocks
 from gangproof.designs.diff.comment import comment_blocks
 from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
 from gangproof.designs.diff.json import diff_answer
 from gangproof.designs.diff.ranges_answer import ranges_blocks, ranges_comment
 from gangproof.designs.diff.ranges_counts import property_table
+from gangproof.designs.diff.record import DiffRecord, RangesDiffRecord
 from gangproof.output.answer import Answer, Json, as_markdown, with_notices
 from gangproof.output.document import Block
 from gangproof.output.rows import Row, searched_rows
@@ -26,7 +26,7 @@ from model.results.verdict import Verdict
 
 
 @dataclass(frozen=True, repr=False)
-class Diffed(Answer, Difference):
+class Diffed(Answer, DiffRecord):
     """What a change does. It is true if nothing got worse. ``result[name]`` is what became of one property."""
 
     scopes: tuple[Diffed, ...] = field(default=(), kw_only=True)
@@ -38,20 +38,6 @@ class Diffed(Answer, Difference):
     def exit_status(self) -> int:
         """That of the outcome."""
         return self.outcome.exit_status
-
-    @property
-    def label(self) -> str:
-        """The first word of the headline."""
-        return headline.label(self)
-
-    @property
-    def reason(self) -> str:
-        """The rest of the headline."""
-        return headline.reason(self)
-
-    def where(self, part: Difference) -> str:
-        """Name one of the ``scopes``, as in "in the scope tight" or "at quota=2". Without scopes, this is empty."""
-        return headline.where(part)
 
     def remark_on(self, change: PropertyChange) -> str:
         """What became of a property in the other sets, for a report that has only the one of ``change``."""
@@ -84,21 +70,10 @@ class Diffed(Answer, Difference):
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
-class DiffedInRanges(Diffed, DifferenceInRanges):
+class DiffedInRanges(Diffed, RangesDiffRecord):
     """What a change does at every set of the ranges. ``ranges`` has the counts."""
 
     __repr__ = Diffed.__repr__
-
-    @property
-    def label(self) -> str:
-        return ranges_headline.label(self)
-
-    @property
-    def reason(self) -> str:
-        return ranges_headline.reason(self)
-
-    def where(self, part: Difference) -> str:
-        return ranges_headline.where(self, part)
 
     @searched_rows
     def rows(self, *, time_limit: float | None = None) -> list[Row]:

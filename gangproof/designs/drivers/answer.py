@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof.designs.blocks import spec_line
+from gangproof.designs.drivers.record import DrawnSets, DriverRecord
 from gangproof.designs.guards import guard_blocks
 from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table, edited
 from gangproof.output.text import NO_BREAK, counted
@@ -24,7 +25,6 @@ from model.results.wording import format_values, listed, listed_briefly
 from specs._support.subjects import subject_of
 
 if TYPE_CHECKING:
-    from gangproof.designs.drivers.result import DrawnSets, FuzzedDriver
     from model.driving.playing import Played
 
 _MAX_ROWS: Final = 40
@@ -39,7 +39,7 @@ _CELL_FILE: Final = re.compile(r"[^\s\"]*/ipykernel_\d+/\d+\.py:")
 """The file of a notebook's cell, which has another name in each kernel."""
 
 
-def document(result: FuzzedDriver, command: Sequence[str]) -> Iterator[Block]:
+def document(result: DriverRecord, command: Sequence[str]) -> Iterator[Block]:
     """Yield the outcome, the failing run or the actions covered, and the limits of the answer."""
     sentence, _, log = _headline(result).partition("\n")
     yield Lines([Headline(sentence), Code(log)])
@@ -79,7 +79,7 @@ def _for_code(evidence: Evidence, trace: Trace) -> Evidence:
     return replace(evidence, heading=heading, assumptions=None)
 
 
-def _headline(result: FuzzedDriver) -> str:
+def _headline(result: DriverRecord) -> str:
     inputs = counted(result.inputs, "input")
     runs = f"{inputs} in {counted(result.runs, 'run')}, seed {result.seed}"
     scope = f"{inputs} of the saved run" if result.is_replay else runs
@@ -112,7 +112,7 @@ def _headline(result: FuzzedDriver) -> str:
             f"VACUOUS: {result.driver} declined every {listed_briefly(result.declined)}, so a part of {result.spec} "
             f"was not tested. Extend the driver, or test only what it accepts. There was no violation in {scope}."
         )
-    if not result:
+    if not result.outcome:
         return f"VACUOUS: {result.driver} reported no step and no state after any of {inputs}, so nothing was compared."
     counts = {"reported step": result.steps, "observed state": result.observations}
     compared = " and ".join(counted(number, noun) for noun, number in counts.items() if number)
@@ -125,7 +125,7 @@ def _headline(result: FuzzedDriver) -> str:
     return f"PASSED: {result.driver} follows {result.spec} for {scope}{_sizes(result)}{untested}.{allows}"
 
 
-def _sizes(result: FuzzedDriver) -> str:
+def _sizes(result: DriverRecord) -> str:
     if result.draws and result.draws.sets:
         return f", {_drawn_sets(result.draws)}"
     numbers = {name: value for name, value in result.parameters.items() if isinstance(value, list) or is_numeric(value)}
@@ -171,7 +171,7 @@ def _changes(before: NamedState, after: NamedState) -> str:
     return "; ".join(f"{cell}={show(value)}" for cell, value in after.items() if value != before[cell])
 
 
-def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
+def _notes_on_failure(result: DriverRecord, failure: Failure) -> Iterator[str]:
     if result.played and result.draws:
         yield "No run showed it at the sizes of the counterexample."
     elif result.changed and (result.draws or result.scopes):
@@ -191,7 +191,7 @@ def _notes_on_failure(result: FuzzedDriver, failure: Failure) -> Iterator[str]:
         yield "The run is not shrunk completely."
 
 
-def _notes_on_parting(result: FuzzedDriver, played: Played) -> Iterator[str]:
+def _notes_on_parting(result: DriverRecord, played: Played) -> Iterator[str]:
     if played.unshown:
         yield "Right code can take the same steps as the spec, and write other values. Only its state shows which."
         return
@@ -207,9 +207,9 @@ def _notes_on_parting(result: FuzzedDriver, played: Played) -> Iterator[str]:
         yield "Test the driver without the counterexample to see such a run."
 
 
-def _notes_on_coverage(result: FuzzedDriver) -> Iterator[str]:
+def _notes_on_coverage(result: DriverRecord) -> Iterator[str]:
     if result.is_replay:
-        if result:
+        if result.outcome:
             yield f"These inputs failed in none of {counted(result.replays, 'replay')}."
         return
     if result.missed_goal:
@@ -234,9 +234,9 @@ def _notes_on_coverage(result: FuzzedDriver) -> Iterator[str]:
     if result.unobserved:
         yield f"Unobserved: {', '.join(result.unobserved)}."
     has_own_actions = result.steps or result.unobserved or result.untaken
-    if result and has_own_actions and not result.has_urgent:
+    if result.outcome and has_own_actions and not result.has_urgent:
         yield "The driver names no urgent actions, so a scheduler that sometimes stops too early would also pass."
-    if result and result.scopes:
+    if result.outcome and result.scopes:
         further = counted(len(result.scopes), "further set")
         yield f"The counts include {further}, which --json lists. No property was checked there."
 

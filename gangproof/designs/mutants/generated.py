@@ -6,23 +6,23 @@ import functools
 import os
 import time
 import uuid
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from concurrent.futures import BrokenExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from gangproof.designs.mutants.generated_answer import report_blocks
 from gangproof.designs.mutants.generated_json import generated_mutants_answer
+from gangproof.designs.mutants.generated_record import MutationRecord
 from gangproof.designs.scopes import in_scopes
 from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
-from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from model.language import Machine
 from model.mutants.judging import Jury
-from model.mutants.result import JudgedMutant, MutantFate, MutationKind
+from model.mutants.result import JudgedMutant
 from model.results.verdict import Outcome
 from specs._support.subjects import subject_of
 from specs._support.trials import end_with
@@ -32,46 +32,10 @@ _SECONDS_ALONE: Final = 2.0
 
 
 @dataclass(frozen=True, slots=True)
-class MutationReport(Answer):
+class MutationReport(Answer, MutationRecord):
     """The fate of each generated mutant of a spec, in the order of its source."""
 
-    spec: str
-    parameters: Mapping[str, Any]
-    mutants: tuple[JudgedMutant, ...]
-    failing: tuple[str, ...]
-    """The properties that are violated or vacuous even without a mutation. They catch nothing."""
-    warnings: tuple[Diagnostic, ...]
-    seconds: float
-    scopes: tuple[str, ...] = ()
-    """With the option ``scopes``, their names."""
-    caught_nothing: tuple[str, ...] = ()
-    """The other properties that no mutant violated. The search of a mutant ends soon after any check notices it."""
-    about: str = ""
-    """What the spec models, in words."""
-
     json_format = Json("mutants_generated", generated_mutants_answer)
-
-    def with_fate(self, fate: MutantFate) -> tuple[JudgedMutant, ...]:
-        """Return the mutants that have this fate."""
-        return tuple(mutant for mutant in self.mutants if mutant.fate is fate)
-
-    @property
-    def survivors(self) -> tuple[JudgedMutant, ...]:
-        """The mutants that have other runs than the spec, and that no check notices."""
-        return self.with_fate(MutantFate.SURVIVES)
-
-    @property
-    def untested_guards(self) -> tuple[JudgedMutant, ...]:
-        """The guards, and the conditions in them, that never decide anything at these sizes."""
-        kinds = (MutationKind.GUARD, MutationKind.CONDITION)
-        return tuple(mutant for mutant in self.with_fate(MutantFate.UNCHANGED) if mutant.mutation.kind in kinds)
-
-    @property
-    def outcome(self) -> Outcome:
-        """VIOLATED if a mutant survives, or else UNKNOWN if one is undecided."""
-        if self.survivors:
-            return Outcome.VIOLATED
-        return Outcome.UNKNOWN if self.with_fate(MutantFate.UNDECIDED) else Outcome.HOLDS
 
     @property
     def exit_status(self) -> int:

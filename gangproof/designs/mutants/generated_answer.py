@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.designs.blocks import heading, warning_lines
+from gangproof.designs.mutants.generated_record import MutationRecord
 from gangproof.output.document import Block, Duration, Facts, Headline, Lines, Section, Table, Timed
 from gangproof.output.text import counted
 from model.language import Location
 from model.mutants.result import JudgedMutant, MutantFate
 from model.results.story import Reason
 from model.results.trace import in_steps
-
-if TYPE_CHECKING:
-    from gangproof.designs.mutants.generated import MutationReport
 
 FATES: Final = {
     MutantFate.CAUGHT: "caught by a named property",
@@ -25,7 +23,7 @@ FATES: Final = {
 }
 
 
-def report_blocks(report: MutationReport) -> Iterator[Block]:
+def report_blocks(report: MutationRecord) -> Iterator[Block]:
     """Yield the number of each fate, the survivors with their runs, and the untested guards."""
     yield Lines([heading(report.spec, report.parameters, report.about), _headline(report)])
     yield Table(("mutants", "fate"), [(f"{len(report.with_fate(fate)):,}", words) for fate, words in FATES.items()])
@@ -37,7 +35,7 @@ def report_blocks(report: MutationReport) -> Iterator[Block]:
     yield warning_lines(report.warnings)
 
 
-def _headline(report: MutationReport) -> Timed:
+def _headline(report: MutationRecord) -> Timed:
     """Return the first sentence of the answer."""
     total = counted(len(report.mutants), "generated mutant")
     undecided = len(report.with_fate(MutantFate.UNDECIDED))
@@ -47,7 +45,7 @@ def _headline(report: MutationReport) -> Timed:
     return Timed(Headline(f"{len(report.survivors):,} of {total} {verb}{scopes}{rest}"), Duration(report.seconds), ".")
 
 
-def remarks(report: MutationReport) -> list[str]:
+def remarks(report: MutationRecord) -> list[str]:
     """Return what limits the answer: undecided mutants, and properties that cannot catch any."""
     reasons = dict.fromkeys(mutant.why for mutant in report.with_fate(MutantFate.UNDECIDED))
     found = [f"Undecided: {reason}." for reason in reasons]

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, NotRequired, TypedDict
+from typing import Any, NotRequired, TypedDict
 
 from gangproof.designs.json import steps_json
+from gangproof.designs.mutants.generated_record import MutationRecord
 from gangproof.runtime.diagnostic import DiagnosticJson, diagnostics_json
 from model.mutants.result import JudgedMutant, MutantFate, MutationKind
 from model.results.json_types.traces import StepJson
-
-if TYPE_CHECKING:
-    from gangproof.designs.mutants.generated import MutationReport
 
 
 class GeneratedMutantJson(TypedDict):
@@ -53,7 +51,7 @@ class GeneratedMutantsAnswer(TypedDict):
     caught_nothing: NotRequired[list[str]]
 
 
-def generated_mutants_answer(report: MutationReport) -> GeneratedMutantsAnswer:
+def generated_mutants_answer(report: MutationRecord) -> GeneratedMutantsAnswer:
     """Write the answer of ``mutants --generated``."""
     return {
         "spec": report.spec,

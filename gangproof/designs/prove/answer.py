@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import (
     all_properties,
     also_violated,
     changes_in_force,
     claim_sentences,
+    exclusion_lines,
     heading,
     instance_text,
     main_table,
@@ -29,6 +29,7 @@ from gangproof.designs.prove.proof_text import (
     one_size_text,
     unbounded_text,
 )
+from gangproof.designs.prove.record import ProofRecord
 from gangproof.output.document import (
     Block,
     Code,
@@ -49,11 +50,8 @@ from model.results.main_properties import MAX_LISTED, provable
 from model.results.verdict import Outcome, changed
 from model.results.wording import listed
 
-if TYPE_CHECKING:
-    from gangproof.designs.prove.result import Proved
 
-
-def proof_blocks(result: Proved, *, verbose: bool) -> Iterator[Block]:
+def proof_blocks(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
     """Yield the verdict, a violation, the main properties, what is not covered, and a failed induction step.
 
     ``verbose`` adds how each property was proved, the lemmas, and how much was compared and searched.
@@ -71,7 +69,7 @@ def proof_blocks(result: Proved, *, verbose: bool) -> Iterator[Block]:
         yield from run_blocks(violated, verbose=verbose)
         yield command_block(result)
         if result.exclusion is not None:
-            yield from result.exclusion.blocks()
+            yield exclusion_lines(result.exclusion)
     yield from _properties(result, verbose=verbose)
     if family is not None:
         yield from slice_blocks(family, result.refinement)
@@ -87,7 +85,7 @@ def proof_blocks(result: Proved, *, verbose: bool) -> Iterator[Block]:
     yield changes_in_force(result.changes)
 
 
-def _properties(result: Proved, *, verbose: bool) -> Iterator[Block]:
+def _properties(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
     violated = result.leading_violation
     violations = also_violated(result.properties, violated, "--only NAME")
     closing: list[Block] = []
@@ -107,7 +105,7 @@ def _properties(result: Proved, *, verbose: bool) -> Iterator[Block]:
     yield Lines(closing)
 
 
-def _failure(result: Proved) -> Iterator[Block]:
+def _failure(result: ProofRecord) -> Iterator[Block]:
     """Yield where the proof fails. For a proof at fixed sizes, add what the draws have found, and how to go on."""
     yield from blocked_blocks(result)
     beyond = result.beyond
@@ -125,13 +123,13 @@ def _failure(result: Proved) -> Iterator[Block]:
     yield Lines(lines)
 
 
-def _evidence(result: Proved) -> Iterator[Block]:
+def _evidence(result: ProofRecord) -> Iterator[Block]:
     yield Lines([effort_text(result.family, result)] if result.family else [])
     yield from lemma_blocks(result)
     yield from stage_blocks(result)
 
 
-def finding_text(result: Proved) -> str:
+def finding_text(result: ProofRecord) -> str:
     """Return what follows the outcome in the headline, without a full stop."""
     claim = one_size_text(result) if result.family is None else claim_text(result.family, result.refinement, result)
     if result.assumption:
@@ -140,7 +138,7 @@ def finding_text(result: Proved) -> str:
     return f"{claim}. {caution}" if caution else claim
 
 
-def reasons(result: Proved) -> Iterator[str]:
+def reasons(result: ProofRecord) -> Iterator[str]:
     """Yield why properties are unknown or vacuous, and the reservations about a main one that holds."""
     main = {verdict.name for verdict in result.main_verdicts}
     names: dict[tuple[Outcome, str], list[str]] = {}
@@ -152,7 +150,7 @@ def reasons(result: Proved) -> Iterator[str]:
         yield f"{named(alike, 'properties')} ({outcome.value}): {how}"
 
 
-def remarks(result: Proved, *, verbose: bool = False) -> Iterator[Block]:
+def remarks(result: ProofRecord, *, verbose: bool = False) -> Iterator[Block]:
     """Yield what the proof does not cover, and what to run for that."""
     if result.unreached.never_fired:
         yield "`check` shows which guard blocks an action. If it need not fire, say so with m.excuse."
@@ -180,7 +178,7 @@ def _where(violation: Claimed) -> str:
     return instance_text(f"{name} with", search.parameters) if search and search.parameters else name
 
 
-def _left_out_text(result: Proved) -> str:
+def _left_out_text(result: ProofRecord) -> str:
     main = [claim.name for claim in result.main if claim.name in result.left_out]
     if not main or len(result.left_out) <= MAX_LISTED:
         return named(result.left_out, "properties")

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, NotRequired, TypedDict
+from typing import Any, NotRequired, TypedDict
 
+from gangproof.designs.prove.record import ProofRecord
 from model.results.json_types.proofs import ProofJson
-
-if TYPE_CHECKING:
-    from gangproof.designs.prove.result import Proved
 
 
 class SliceUseJson(TypedDict):
@@ -34,7 +32,7 @@ class ProveAnswer(ProofJson):
     assumption: NotRequired[str | None]
 
 
-def prove_answer(result: Proved) -> ProveAnswer:
+def prove_answer(result: ProofRecord) -> ProveAnswer:
     """Write the answer of ``prove``."""
     family, report = result.family, result.refinement
     if family is None or family.slice_ is None or family.full is None:

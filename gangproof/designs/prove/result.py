@@ -1,50 +1,24 @@
-"""`Proved`, the result of `prove`: the engine's `Proof`, with what the answer says about the spec."""
+"""The result of ``prove``."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from gangproof.designs.prove.answer import proof_blocks
 from gangproof.designs.prove.json import prove_answer
+from gangproof.designs.prove.record import ProofRecord
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
-from model.results.exclusion import Exclusion
-from model.results.proof import Proof
-from specs._support.families import SpecFamily
-from specs._support.slices.check import SliceReport
 
 if TYPE_CHECKING:
-    from gangproof.designs.prove.cycles import BeyondProof
+    pass
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Proved(Answer, Proof):
+class Proved(Answer, ProofRecord):
     """A verdict for each safety property, with its lemmas or its counterexample."""
-
-    certified: int = 0
-    """How many of these properties the certificate has. If it is 0, none was written."""
-    not_certified: str | None = None
-    """Why no certificate was written although one was asked for."""
-    family: SpecFamily | None = field(default=None, repr=False)
-    """With ``any_size``, the spec at all sizes, or its slice."""
-    refinement: SliceReport | None = None
-    """The check that the spec refines this slice, if it finished."""
-    changes: tuple[str, ...] = field(default=(), repr=False, compare=False)
-    """The changes in force, if the IDs of a notebook's cells cannot tell an edit."""
-    defaults: Mapping[str, Any] = field(default_factory=dict, repr=False, compare=False)
-    """The default of each of ``parameters``."""
-    about: str = field(default="", repr=False, compare=False)
-    """What the spec models, in words, such as "the design document"."""
-    for_any_values: str = field(default="", repr=False, compare=False)
-    """For a proof at one size, the command for every size and value, if there is one."""
-    beyond: BeyondProof | None = field(default=None, repr=False, compare=False)
-    """For a spec with a scheduling cycle, whose proof has fixed sizes, the search at other sizes."""
-    exclusion: Exclusion | None = field(default=None, repr=False, compare=False)
-    """How to leave out the set of the leading violation, if the spec's author may not have meant it."""
-    assumption: str = field(default="", repr=False)
-    """The text of the option ``assume``."""
 
     json_format = Json("prove", prove_answer)
 

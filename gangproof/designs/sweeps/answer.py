@@ -6,20 +6,17 @@ import re
 import shlex
 from collections import Counter
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from gangproof.designs.sweeps.figure import heat_map
 from gangproof.designs.sweeps.grid import assignments_of
 from gangproof.designs.sweeps.points import Point
+from gangproof.designs.sweeps.record import SweepRecord
 from gangproof.output.document import Block, Code, Figure, Lines, Status, Table
 from gangproof.output.json_views import View
 from gangproof.output.rows import Row
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.output.text import counted
 from model.results.wording import with_subject
-
-if TYPE_CHECKING:
-    from gangproof.designs.sweeps.run import Sweep
 
 _FIGURES = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
 _INTEGER = re.compile(r"-?\d+")
@@ -31,7 +28,7 @@ SWEEP = View(
 )
 
 
-def sweep_blocks(found: Sweep, *, symmetry: bool) -> Iterator[Block]:
+def sweep_blocks(found: SweepRecord, *, symmetry: bool) -> Iterator[Block]:
     """Yield a row for each point, the totals, and the command that checks the worst point."""
     axes = found.grid.axes
     rows = [
@@ -46,7 +43,7 @@ def sweep_blocks(found: Sweep, *, symmetry: bool) -> Iterator[Block]:
     yield Lines(closing)
 
 
-def headline(found: Sweep) -> Iterator[str]:
+def headline(found: SweepRecord) -> Iterator[str]:
     """Yield the number of points with each verdict, and what limits those verdicts."""
     verdicts = Counter(point.verdict for point in found.points)
     counts = ", ".join(f"{verdict} at {count:,}" for verdict, count in verdicts.items())
@@ -65,7 +62,7 @@ def check_command(spec: str, point: Point, symmetry: bool, only: tuple[str, ...]
     return shlex.join(["gangproof", "check", spec, *assignments_of(point.parameters), *options])
 
 
-def sweep_csv(found: Sweep) -> str:
+def sweep_csv(found: SweepRecord) -> str:
     """Return a row for each point, with its parameters, counts and the verdict of each property."""
     properties = _property_names(found)
     rows = (
@@ -75,7 +72,7 @@ def sweep_csv(found: Sweep) -> str:
     return "".join(csv_lines([[*found.grid.values, *_FIGURES, *properties], *rows]))
 
 
-def sweep_rows(found: Sweep) -> list[Row]:
+def sweep_rows(found: SweepRecord) -> list[Row]:
     """Return the rows of `sweep_csv`. A parameter is a number if all its values are, and otherwise text."""
     numeric = {name for name, values in found.grid.values.items() if all(map(_INTEGER.fullmatch, values))}
     properties = _property_names(found)
@@ -90,5 +87,5 @@ def sweep_rows(found: Sweep) -> list[Row]:
     return rows
 
 
-def _property_names(found: Sweep) -> list[str]:
+def _property_names(found: SweepRecord) -> list[str]:
     return list(dict.fromkeys(name for point in found.points for name in point.properties))

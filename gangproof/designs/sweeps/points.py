@@ -11,6 +11,7 @@ from gangproof.designs.selection import restricted
 from gangproof.designs.specs import UnknownPropertyError, check_properties
 from gangproof.designs.sweeps.grid import assignments_of
 from gangproof.designs.sweeps.source import Source
+from gangproof.designs.verdict_text import reason_of
 from model.explore import Exploration, explore
 from model.explore.coverage.audit import passes_audit
 from model.explore.coverage.endless import Signs, is_shipped, must_reach_its_end, shows_a_sign
@@ -21,7 +22,6 @@ from model.language.storage.kept_checks import as_in_release_0_8
 from model.language.storage.lineage import FIRST_STAMPED, Stamp, present_release
 from model.lowering.grounding import Grounder
 from model.lowering.trivial import follows_from, is_audited
-from model.results.headline import reason_of
 from model.results.verdict import Outcome
 from specs._support.loading import SpecLoadError
 from specs._support.subjects import subject_of

@@ -25,6 +25,7 @@ from gangproof.designs.sweeps.points import (
     needs_migration,
     stored_point,
 )
+from gangproof.designs.sweeps.record import SweepRecord
 from gangproof.designs.sweeps.source import Source, source_of
 from gangproof.output.answer import Answer, Json, to_json
 from gangproof.output.document import Block
@@ -35,34 +36,16 @@ from model.language import Machine
 from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
 from specs._support.loading import Instance, SpecLoadError
 from specs._support.parameters import parameters_of
-from specs._support.subjects import subject_of, subjects_text
+from specs._support.subjects import subject_of
 
 _MAX_NAMED: Final = 10
 
 
 @dataclass(frozen=True, slots=True)
-class Sweep(Answer):
+class Sweep(Answer, SweepRecord):
     """``points`` are in the order of the grid. ``reused`` of them were read from the results file."""
 
-    spec: str
-    grid: Grid
-    points: tuple[Point, ...]
-    reused: int
-    warnings: tuple[str, ...] = ()
-    only: tuple[str, ...] = ()
-    """The properties that the option ``only`` asked for."""
-
     json_format = Json("sweep", SWEEP)
-
-    @property
-    def worst(self) -> Point:
-        """The first of the points with the worst verdict."""
-        return min(self.points, key=lambda point: list(EXIT_STATUS).index(point.verdict))
-
-    @property
-    def about(self) -> str:
-        """What the spec models. A parameter such as ``edition`` makes that differ between the points."""
-        return subjects_text(point.about for point in self.points)
 
     @property
     def exit_status(self) -> int:

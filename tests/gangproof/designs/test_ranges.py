@@ -13,6 +13,7 @@ import pytest
 import gangproof
 from gangproof import Between, Outcome, UserError
 from gangproof.cli import run
+from gangproof.designs.verdict_text import finding_text
 from gangproof.testing import assert_holds
 from model.language import Machine, Sort, all_, by_size, implies, ite, record, require, sum_, when
 from model.parameters.ranges import check as range_check
@@ -20,7 +21,6 @@ from model.parameters.ranges import deciding
 from model.parameters.ranges.circuit import Circuit
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.program import OpenProgram
-from model.results.headline import finding_text
 from tests.helpers.gangproof.command_line import answer
 from tests.helpers.paths import ROOT
 

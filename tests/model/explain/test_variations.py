@@ -5,9 +5,9 @@ from importlib import import_module
 import pytest
 
 import gangproof
+from gangproof.designs.verdict_text import reason_of
 from model.explain.scenes import illustrated
 from model.language import Machine, after, all_, among, implies, max_, min_, require
-from model.results.headline import reason_of
 
 pytestmark = pytest.mark.extended
 
