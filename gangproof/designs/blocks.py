@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.output.text import counted
+from model.results.display.runs import run_of
 from model.results.exclusion import Exclusion
 from model.results.leading import MainVerdict
 from model.results.property_verdict import BUILT_IN_CLAIMS
-from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, PropertyVerdict
 from model.results.wording import assignment, listed_briefly, with_subject
 from specs._support.design_rules import description

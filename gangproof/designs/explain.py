@@ -22,11 +22,11 @@ from model.explain.reach import Reached, nearest
 from model.explain.scenes import illustrated
 from model.explore import Progress, explore
 from model.language import Machine
+from model.results.display.runs import run_of
 from model.results.json_types.common import SpecJson
 from model.results.json_types.guards import EnablingJson
 from model.results.json_types.traces import StepJson
 from model.results.trace import Trace, in_steps
-from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics, State
 from specs._support.subjects import subject_of

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.output.document import Block, Facts, Lines, Section
+from gangproof.output.document import Block, Fact, Facts, Lines, Section
 from model.explain.guards import Enabling
-from model.results.story import Reason
 from model.results.trace import show, summary
 
 
@@ -15,14 +14,14 @@ def guard_blocks(enabling: Enabling, place: str) -> Iterator[Block]:
     failing = []
     for guard in enabling.guards:
         if not guard.holds:
-            failing += [*guard.lines, Reason(1, f"({guard.at} requires {guard.requirement})")]
+            failing += [*guard.lines, Fact(1, f"({guard.at} requires {guard.requirement})")]
     verdict = f"enabled {place}." if enabling.enabled else f"blocked {place} by"
     opening: list[Block] = [Section(f"{enabling.call} is {verdict}", [Facts(failing)])]
     if enabling.choices is not None:
         able, of = enabling.choices
         opening.append(f"It is enabled for {able or 'none'} of the {of} values of its choices.")
     yield Lines(opening)
-    if holding := [Reason(0, guard.requirement) for guard in enabling.guards if guard.holds]:
+    if holding := [Fact(0, guard.requirement) for guard in enabling.guards if guard.holds]:
         yield Section("Guards that hold:", [Facts(holding)])
     yield Lines([f"State: {'; '.join(summary(enabling.state))}"])
     if enabling.fault is not None:

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Widget
 from gangproof.output.html import to_page
-from model.results.display import environment
+from model.results.display.html_templates import environment
+from model.results.display.runs import TraceRun
 from model.results.display.strips import frames
 from model.results.trace import Trace
-from model.results.trace_blocks import TraceRun
 
 if TYPE_CHECKING:
     from model.language import Machine

@@ -27,11 +27,11 @@ from model.language import Machine
 from model.language.storage.carried import earlier_form, is_stamped
 from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
 from model.parameters.tuples import is_numeric
+from model.results.display.runs import run_of
 from model.results.errors import FileError, QueryError
 from model.results.json_types.common import SpecJson
 from model.results.json_types.traces import StepJson
 from model.results.trace import in_steps
-from model.results.trace_blocks import run_of
 from model.results.wording import format_values
 from model.semantics import Semantics
 from specs._support.subjects import subject_of

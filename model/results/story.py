@@ -12,15 +12,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from gangproof.output import document
-from gangproof.output.document import Block, Fact, Facts, Step, Steps, Table
 from model.results.json_types.traces import ReasonJson, StoryJson
 
 
 @dataclass(frozen=True, slots=True)
-class Reason(Fact):
-    """A fact that an engine has found."""
+class Reason:
+    """A fact that an engine has found. It explains the nearest one above it that has a smaller ``depth``."""
 
+    depth: int
+    text: str
     is_about_original: bool = field(default=False, kw_only=True, compare=False, repr=False)
     """Whether it says what a step of a variation would have done without the change."""
 
@@ -62,11 +62,6 @@ class Row:
         """Such as "3" or "1-5"."""
         return str(self.last) if self.first == self.last else f"{self.first}-{self.last}"
 
-    def as_step(self) -> Step:
-        """The row as a part of a document."""
-        changes = [self.changes] if self.changes else []
-        return Step(numbers=self.numbers, action=self.title, changes=changes, doc=self.doc, notes=self.notes)
-
 
 @dataclass(frozen=True, slots=True)
 class Story:
@@ -77,25 +72,6 @@ class Story:
     rows: tuple[Row, ...]
     loop: tuple[Row, ...]
     ending: tuple[Reason, ...]
-
-    def blocks(self) -> list[Block]:
-        """The constants, the steps and the ending."""
-        steps = Steps(
-            steps=[row.as_step() for row in (*self.rows, *self.loop)], loop_start=len(self.rows) if self.loop else None
-        )
-        return [self.setting(), steps, Facts(self.ending, is_finding=True)]
-
-    def setting(self) -> document.Constants:
-        """What stays the same during the run."""
-        tables = [
-            Table((sort.sort, *sort.columns), [(names, *values) for names, values in sort.rows])
-            for sort in self.constants
-        ]
-        return document.Constants(
-            tables=tables,
-            left_out=[f"and {sort.left_out} more of {sort.sort}" for sort in self.constants if sort.left_out],
-            values=", ".join(f"{name} = {value}" for name, value in self.parameters),
-        )
 
     def to_json(self) -> StoryJson:
         """The same as JSON."""

@@ -3,16 +3,10 @@
 from __future__ import annotations
 
 import itertools
-import pkgutil
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
-from gangproof.output import document
-from gangproof.output.document import Block, Fact, Facts, Steps
-from gangproof.output.notebook import Displayed
-from gangproof.output.text import WIDTH, to_text
-from gangproof.output.text_runs import steps_text
 from model.results.json_types.traces import AssumptionsJson, EvidenceJson, StepJson
 from model.results.story import Reason, Story
 
@@ -144,12 +138,6 @@ class Evidence:
     story: Story | None = field(default=None, compare=False, repr=False, kw_only=True)
     """The whole run, with the constants, the decisions of its steps, and what is blocked at its end."""
 
-    def blocks(self) -> list[Block]:
-        """The heading with its reasons, and for a lasso whether it is forced."""
-        heading = Fact(0, self.heading + (":" if self.reasons else "."))
-        reasons = [Fact(reason.depth + 1, reason.text) for reason in self.reasons]
-        return [Facts([heading, *reasons], is_finding=True), self.assumptions.text if self.assumptions else ""]
-
     def to_json(self) -> EvidenceJson:
         """The same as JSON."""
         return {
@@ -171,7 +159,7 @@ class Evidence:
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Trace(Displayed):
+class Trace:
     """A run from an initial state. Its length is its number of steps.
 
     With ``loop_start`` it is a lasso: the last state equals the one after step ``loop_start`` (0 is the initial state).
@@ -196,11 +184,14 @@ class Trace(Displayed):
         return f"<Trace of {in_steps(len(self))}{f' that violates {self.violated}' if self.violated else ''}>"
 
     def __str__(self) -> str:
-        return to_text(self._document())
+        from model.results.display.runs import as_text  # it imports this module
 
-    def _document(self) -> list[Block]:
-        run_of = pkgutil.resolve_name("model.results.trace_blocks:run_of")  # it imports this module
-        return [self.violation_sentence, run_of(self)]
+        return as_text(self)
+
+    def _repr_html_(self) -> str:
+        from model.results.display.runs import as_html
+
+        return as_html(self)
 
     @property
     def violation_sentence(self) -> str:
@@ -222,15 +213,11 @@ class Trace(Displayed):
         """A counterexample as it is told to a reader. One that is too large to interpret has none."""
         return self.evidence.story if self.evidence else None
 
-    def explanation(self) -> list[Block]:
-        """The story of a counterexample, or else its evidence and all steps."""
-        if self.story is not None:
-            return self.story.blocks()
-        return [*(self.evidence.blocks() if self.evidence else ()), self.all_steps()]
-
     def explained(self) -> str:
-        """The `explanation` as text."""
-        return to_text(self.explanation())
+        """The story of a counterexample as text, or else its evidence and all steps."""
+        from model.results.display.runs import explanation_text
+
+        return explanation_text(self)
 
     @property
     def has_picture(self) -> bool:
@@ -244,8 +231,9 @@ class Trace(Displayed):
         """
         if not self.has_picture:
             raise ValueError((self.illustration and self.illustration.error) or "this run has no picture")
-        drawn: str = pkgutil.resolve_name("model.results.display.strips:strip")(self, with_claim=with_claim)
-        return drawn
+        from model.results.display.strips import strip
+
+        return strip(self, with_claim=with_claim)
 
     @property
     def last(self) -> NamedState:
@@ -284,20 +272,11 @@ class Trace(Displayed):
             rows.append(row)
         return rows
 
-    def all_steps(self) -> Steps:
-        """The initial state, and each step with all that it has changed."""
-        steps = [document.Step(numbers="0", action="initial state", changes=["; ".join(summary(self.initial))])]
-        for number, (step, changed) in enumerate(zip(self.steps, self.changes(), strict=True), 1):
-            changes = [f"{name}: {show(before)} -> {show(after)}" for name, (before, after) in changed.items()]
-            if step.fault is not None:
-                changes.append(f"FAULT: {step.fault}")
-            steps.append(document.Step(numbers=str(number), action=step.call, changes=changes or ["nothing"]))
-        loop_start = None if self.loop_start is None else self.loop_start + 1
-        return Steps(steps=steps, loop_start=loop_start, is_complete=True)
+    def table(self, width: int | None = None) -> str:
+        """The initial state, and each step with all that it has changed, within ``width`` columns."""
+        from model.results.display.runs import all_steps_text
 
-    def table(self, width: int = WIDTH) -> str:
-        """`all_steps` within ``width`` columns."""
-        return steps_text(self.all_steps(), width)
+        return all_steps_text(self, width)
 
 
 def in_steps(count: int) -> str:

@@ -36,8 +36,8 @@ from gangproof.designs.check.headline import headline_block
 from gangproof.designs.check.properties import others_in_brief, property_tables
 from gangproof.designs.verdict_text import draws_statistics, told_violation
 from gangproof.output.document import Block, Code, Hint, Lines, Section, Table
+from model.results.display.runs import run_of
 from model.results.leading import traced_violations
-from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 
 

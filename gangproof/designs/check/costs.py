@@ -5,7 +5,7 @@ from typing import Final
 
 from gangproof.output.document import Block, Hint, Lines, Table
 from model.results.costs import Total
-from model.results.trace_blocks import run_of
+from model.results.display.runs import run_of
 from model.results.wording import listed, listed_briefly
 
 _MAX_CALLS: Final = 10

@@ -11,7 +11,7 @@ from model.conform import Conformance, Divergence, Ending
 from model.explain.guards import explain_call
 from model.explain.scenes import illustrated
 from model.language import Machine
-from model.results.trace_blocks import run_of
+from model.results.display.runs import run_of
 
 _MAX_EXPECTED = 12
 _MAX_DRAWN_RECORDS = 100

@@ -25,6 +25,7 @@ from model.difference.tally import Tally
 from model.language import Machine
 from model.language.printing.statements import doc_summary
 from model.language.terms.properties import DEADLOCK_FREE
+from model.results.display.runs import constants_of
 from model.results.property_verdict import BUILT_IN_CLAIMS
 from model.results.trace import NamedState, Trace, show
 from model.results.wording import format_values, listed_briefly
@@ -169,7 +170,7 @@ def _run(
     if len(found.scopes) > 1:
         yield f"This run is {_where(part)}."
     if trace.story is not None:
-        yield trace.story.setting()
+        yield constants_of(trace.story)
     yield _steps(trace, machine) if trace.steps else "It fails in the initial state."
     ending = "Then nothing more can happen." if trace.violated == DEADLOCK_FREE and trace.loop_start is None else ""
     yield " ".join(filter(None, [ending, f"{parting.sentence}." if parting else ""]))

@@ -9,13 +9,12 @@ from dataclasses import replace
 from gangproof.designs.blocks import claim_sentences
 from gangproof.designs.check.costs import calls_text
 from gangproof.designs.diff.pictures import both_sides
-from gangproof.output.document import Block, Facts, Lines, Medium, Only
+from gangproof.output.document import Block, Fact, Facts, Lines, Medium, Only
 from model.difference import Difference, Inclusion
 from model.difference.evidence import Parting
 from model.difference.parting import parting
-from model.results.story import Reason
+from model.results.display.runs import TraceRun, run_of
 from model.results.trace import Trace
-from model.results.trace_blocks import TraceRun, run_of
 from model.results.verdict import Outcome
 from model.semantics import Semantics
 
@@ -110,7 +109,7 @@ def healing(part: Difference, name: str, trace: Trace) -> Parting | None:
 
 def _parting_lines(found: Parting, *, with_facts: bool = True) -> Lines:
     if with_facts and found.facts:
-        return Lines([f"{found.sentence} by", Facts([Reason(depth + 1, text) for depth, text in found.facts])])
+        return Lines([f"{found.sentence} by", Facts([Fact(depth + 1, text) for depth, text in found.facts])])
     return Lines([f"{found.sentence}."])
 
 

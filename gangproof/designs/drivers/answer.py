@@ -19,8 +19,8 @@ from model.driving.flaws import ROUNDS
 from model.driving.untaken import Untaken
 from model.driving.vocabulary import call_text
 from model.parameters.tuples import is_numeric
+from model.results.display.runs import evidence_blocks, run_of
 from model.results.trace import Evidence, NamedState, Trace, show
-from model.results.trace_blocks import run_of
 from model.results.wording import format_values, listed, listed_briefly
 from specs._support.subjects import subject_of
 
@@ -69,7 +69,7 @@ def cause(failure: Failure) -> Iterator[Block]:
             yield from guard_blocks(guard, "there")
     elif failure.trace and failure.trace.evidence:
         evidence = _for_code(failure.trace.evidence, failure.trace)
-        yield from edited(evidence.blocks(), lambda text: _CELL_FILE.sub("in a cell, line ", text))
+        yield from edited(evidence_blocks(evidence), lambda text: _CELL_FILE.sub("in a cell, line ", text))
 
 
 def _for_code(evidence: Evidence, trace: Trace) -> Evidence:

@@ -7,11 +7,10 @@ from typing import Final
 
 from gangproof.designs.blocks import heading, warning_lines
 from gangproof.designs.mutants.generated_record import MutationRecord
-from gangproof.output.document import Block, Duration, Facts, Headline, Lines, Section, Table, Timed
+from gangproof.output.document import Block, Duration, Fact, Facts, Headline, Lines, Section, Table, Timed
 from gangproof.output.text import counted
 from model.language import Location
 from model.mutants.result import JudgedMutant, MutantFate
-from model.results.story import Reason
 from model.results.trace import in_steps
 
 FATES: Final = {
@@ -70,5 +69,5 @@ def survivor_blocks(survivor: JudgedMutant) -> list[Block]:
     opening = f"In the scope {survivor.scope}, only" if survivor.scope else "Only"
     run = f"{opening} the {owner} has this run of {in_steps(len(survivor.trace))}: {calls}."
     # Each level of the explanation is indented by two spaces.
-    why = [Reason((len(line) - len(line.lstrip())) // 2, line.lstrip()) for line in survivor.why.splitlines()]
+    why = [Fact((len(line) - len(line.lstrip())) // 2, line.lstrip()) for line in survivor.why.splitlines()]
     return [Lines([survivor.mutation.name, run]), Facts(why)]

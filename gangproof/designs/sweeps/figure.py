@@ -10,7 +10,7 @@ from gangproof.output.canvas import WIDTH, canvas, label, line_count, to_svg
 
 if TYPE_CHECKING:
     from gangproof.designs.sweeps.points import Point
-    from gangproof.designs.sweeps.run import Sweep
+    from gangproof.designs.sweeps.record import SweepRecord
 
 _COLOURS: Final = {
     "holds": "#77aadd",
@@ -22,7 +22,7 @@ _COLOURS: Final = {
 _MAX_LABELLED_COLUMNS: Final = 10
 
 
-def heat_map(sweep: Sweep) -> str:
+def heat_map(sweep: SweepRecord) -> str:
     """Columns are the values of the last axis, and rows combine the others. A darker cell has more states."""
     down, across = sweep.grid.axes[:-1], sweep.grid.axes[-1:]
     columns = len(sweep.grid.values[across[0]]) if across else 1

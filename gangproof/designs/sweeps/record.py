@@ -3,10 +3,7 @@
 from dataclasses import dataclass
 
 from gangproof.designs.sweeps.grid import Grid
-from gangproof.designs.sweeps.points import (
-    EXIT_STATUS,
-    Point,
-)
+from gangproof.designs.sweeps.points import EXIT_STATUS, Point
 from specs._support.subjects import subjects_text
 
 
