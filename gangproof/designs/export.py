@@ -15,6 +15,7 @@ from gangproof.output.answer import Answer
 from gangproof.output.diagrams import diagram
 from gangproof.output.document import Block, Code, Details, Figure, Medium, Only
 from gangproof.runtime.arguments import StrPath, check_choice
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, make_directory, write_files
 from gangproof.runtime.progress import shows_progress, states
@@ -44,7 +45,7 @@ class Exported(Answer):
     """The files that were written."""
     dot: str = field(default="", repr=False)
     """A diagram in Graphviz's language, which a notebook draws."""
-    warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    warnings: tuple[Diagnostic, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     """Those of the spec."""
 
     def document(self) -> Iterator[Block]:

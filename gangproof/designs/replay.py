@@ -17,17 +17,19 @@ from gangproof.designs.specs import Instance, Spec, command_words, current_machi
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Heading, Headline
 from gangproof.runtime.arguments import StrPath, fields_of
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UserError
+from model.conform.earlier_releases import earlier_machine, lacks_its_machine, meta_of
 from model.conform.replay import Replayed, replay_itf
 from model.explain.evidence import with_violation
 from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
 from model.export.itf import trace_of_itf
 from model.language import Machine
-from model.language.storage.carried import earlier_form, is_stamped
 from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
 from model.parameters.tuples import is_numeric
 from model.results.display.runs import run_of
+from model.results.doubts import ResultCode
 from model.results.errors import FileError, QueryError
 from model.results.json_types.common import SpecJson
 from model.results.json_types.traces import StepJson
@@ -68,7 +70,7 @@ class Replay(Answer, Replayed):
     parameters: Mapping[str, Any]
     disabled: Enabling | None
     """The guard of that step's action, if the action is disabled."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     about: str = field(default="", repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
 
@@ -108,7 +110,7 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
     # A bool or an enum is not taken over, because a run of one design is often replayed against another.
     open_names = stored.keys() - spec.values.keys() if isinstance(spec, Instance) else set()
     sizes = {name: value for name, value in stored.items() if name in open_names and is_numeric(value)}
-    may_be_old = stored == sizes and _lacks_its_machine(built, itf)
+    may_be_old = stored == sizes and lacks_its_machine(built, itf)
     file = "TRACE.itf.json" if isinstance(trace, Mapping) or str(trace) == "-" else trace
     try:
         result = _replay_at_best_sizes(spec, built, sizes, itf)
@@ -121,16 +123,10 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
     if may_be_old:
         raise NeedsMigration(file, f"it is not a run of today's spec ({result.problem})", command_words(spec))
     if switches := {name: value for name, value in stored.items() if name in open_names and name not in sizes}:
-        warning = f"the trace was written with {format_values(switches)}; give that to replay it on the same design"
+        message = f"the trace was written with {format_values(switches)}; give that to replay it on the same design"
+        warning = Diagnostic.note(ResultCode.OTHER_PARAMETERS, message)
         return replace(result, warnings=(*result.warnings, warning))
     return result
-
-
-def _lacks_its_machine(built: Machine, itf: object) -> bool:
-    """Return whether gangproof wrote the trace for this spec, in a release that left out the machine."""
-    meta = _meta(itf)
-    is_of_spec = meta.get("source") == built.name and "parameters" in meta
-    return is_of_spec and built.bundled is not None and not is_stamped(meta.get("carried"))
 
 
 def _replay_at_best_sizes(spec: Spec, built: Machine, sizes: Mapping[str, Any], itf: Mapping[str, Any]) -> Replay:
@@ -146,7 +142,7 @@ def _replay_at_best_sizes(spec: Spec, built: Machine, sizes: Mapping[str, Any], 
 
 def _stored_changes(built: Machine, itf: object) -> dict[str, Any]:
     """Return the parameters that have another value in the trace."""
-    stored = _meta(itf).get("parameters")
+    stored = meta_of(itf).get("parameters")
     if not isinstance(stored, Mapping):
         return {}
     stored = present_parameters(stored, built.parameters)
@@ -163,13 +159,9 @@ def _replay_at(instance: Instance, sizes: Mapping[str, Any], itf: Mapping[str, A
         result = _replay_in_any_release(instance.given(keywords={**instance.values, **sizes}).machine, itf)
     except UserError:
         return None
-    warning = f"replayed at the sizes that the trace stores: {format_values(sizes)}"
+    message = f"replayed at the sizes that the trace stores: {format_values(sizes)}"
+    warning = Diagnostic.note(ResultCode.OTHER_PARAMETERS, message)
     return replace(result, warnings=(*result.warnings, warning))
-
-
-def _meta(itf: object) -> Mapping[str, Any]:
-    meta = itf.get("#meta") if isinstance(itf, Mapping) else None
-    return meta if isinstance(meta, Mapping) else {}
 
 
 def _replay_in_any_release(built: Machine, itf: Mapping[str, Any]) -> Replay:
@@ -185,16 +177,14 @@ def _replay_in_any_release(built: Machine, itf: Mapping[str, Any]) -> Replay:
 
 def _replay_earlier(built: Machine, itf: Mapping[str, Any]) -> Replay | None:
     """Return the answer for the spec of an earlier release, if the trace is a run of it."""
-    try:
-        earlier = earlier_form(built, _meta(itf).get("carried"))
-    except ValueError:
-        raise FileError("the trace carries a machine that this version of gangproof cannot read") from None
+    earlier = earlier_machine(built, itf)
     if earlier is None:
         return None
     old, release = earlier
     with contextlib.suppress(FileError):
         if (result := _replay(old, itf)).problem is None:
-            warning = earlier_spec_warning("the trace", release, "the trace is not a run of it")
+            message = earlier_spec_warning("the trace", release, "the trace is not a run of it")
+            warning = Diagnostic.note(ResultCode.EARLIER_RELEASE, message)
             return replace(result, warnings=(warning,), about=EARLIER)
     return None
 

@@ -39,7 +39,7 @@ from model.explore.liveness.liveness import Liveness
 from model.explore.packing import PackedProgram, pack
 from model.explore.possible import able_to_reach
 from model.explore.search.budget import Budget
-from model.explore.search.checkpoint.matching import machine_to_resume
+from model.explore.search.checkpoint.earlier_releases import machine_to_resume
 from model.explore.search.checkpoint.reading import read
 from model.explore.search.limits import Limits, Progress, workers
 from model.explore.search.saving import Saving

@@ -43,6 +43,8 @@ class ResultCode(enum.StrEnum):
     """A limit has ended an analysis that follows the search."""
     NOT_REPRODUCED = enum.auto()
     """The draws have found a fault that a plain check does not show."""
+    SHRUNK_TABLE = enum.auto()
+    """Each point of a sweep gives one number to a parameter that has one for each element by default."""
     NO_EFFECT = enum.auto()
     """The change that `diff` compares has no effect at these sizes."""
     OTHER_PARAMETERS = enum.auto()

@@ -20,7 +20,7 @@ from gangproof.designs.specs import Instance, Spec, command_words, machine
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from model.explore import Saving
-from model.explore.search.checkpoint.matching import machine_to_resume
+from model.explore.search.checkpoint.earlier_releases import machine_to_resume
 from model.language import Machine
 from model.results.verdict import Outcome, Verdict
 from specs._support.assuming import is_excluded

@@ -15,6 +15,7 @@ from gangproof.designs.specs import Instance, Spec, current_machine, machine, ta
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.progress import counting, shows_progress
 from model.conform import Conformance, Ending, Limits, Log
 from model.language import Machine
@@ -39,7 +40,7 @@ class Conformed(Answer, Conformance):
     json_format = Json("conform", CONFORM)
 
     @property
-    def warnings(self) -> tuple[str, ...]:
+    def warnings(self) -> tuple[Diagnostic, ...]:
         """Those of the spec."""
         return self.machine.warnings
 

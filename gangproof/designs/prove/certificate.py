@@ -27,9 +27,9 @@ from gangproof.output.document import (
 from gangproof.output.text import counted
 from model.language.terms.properties import IN_RANGE
 from model.prove.certificate.check import Answer, Checked
+from model.prove.certificate.earlier_releases import assumed_properties
 from model.prove.certificate.read import Certified
 from model.results.extent import covered_text
-from model.results.proof import assumptions
 from model.results.proof_extent import AnySize
 
 
@@ -58,7 +58,7 @@ def _headline(checked: Checked) -> str:
         return f"REFUSED: not a valid certificate for {claim}: {checked.problem}"
     if checked.answer is Answer.UNKNOWN:
         return f"UNKNOWN: {claim}: {checked.problem}"
-    assumed = _assumed_properties(checked.certified)
+    assumed = assumed_properties(checked.certified)
     verdict = f"VERIFIED, assuming {' and '.join(assumed)}" if assumed else "VERIFIED"
     return f"{verdict}: {claim}: {_evidence_text(checked)}"
 
@@ -80,14 +80,9 @@ def _evidence_text(checked: Checked) -> str:
     return f"{method}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
 
 
-def _assumed_properties(certified: Certified) -> tuple[str, ...]:
-    """Before 0.6.0, a certificate for one size could use the built-in properties without proving them."""
-    return () if certified.is_for_any_size else assumptions(certified.claims)
-
-
 def _conclusions(checked: Checked) -> list[str]:
     names = ", ".join(checked.certified.claims)
-    if _assumed_properties(checked.certified):
+    if assumed_properties(checked.certified):
         return [
             f"Holds only until a step violates that assumption: {names}.",
             "A range can hide a violation, so write a new certificate, which assumes nothing.",

@@ -22,7 +22,7 @@ from gangproof.runtime.progress import Status, shows_progress
 from model.language import Machine
 from model.parameters.smt.solving import Deadline
 from model.prove.certificate.check import Checked, Tell, tell_nobody
-from model.prove.certificate.earlier import check_in_any_release
+from model.prove.certificate.earlier_releases import check_in_any_release
 from model.prove.certificate.read import Certified, read_certificate
 from model.results.verdict import changed
 from model.results.wording import format_values

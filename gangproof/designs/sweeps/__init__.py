@@ -2,4 +2,5 @@
 
 `grid` reads the grid, `source` sends a user's spec to a worker, `points` checks it there, `journal` saves
 finished points, `run` combines these, and `plot` draws the result. `gangproof.runtime.backends` starts the workers.
+Only `earlier_releases` knows what those have stored.
 """

@@ -12,10 +12,11 @@ from gangproof.designs.sweeps.grid import assignments_of
 from gangproof.designs.sweeps.points import Point
 from gangproof.designs.sweeps.record import SweepRecord
 from gangproof.output.document import Block, Code, Figure, Lines, Status, Table
-from gangproof.output.json_views import View
+from gangproof.output.json_views import At, View, texts
 from gangproof.output.rows import Row
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.output.text import counted
+from gangproof.runtime.diagnostic import diagnostics_json
 from model.results.wording import with_subject
 
 _FIGURES = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
@@ -24,7 +25,9 @@ _INTEGER = re.compile(r"-?\d+")
 SWEEP = View(
     "SweepAnswer",
     "points has the sets in the order of the grid. verdict is the worst one; reused sets were read from --results.",
-    "spec worst.verdict reused points warnings only",
+    "spec worst.verdict reused points only",
+    warnings=At("warnings", texts),
+    diagnostics=At("warnings", diagnostics_json),
 )
 
 

@@ -14,12 +14,14 @@ from gangproof.designs.sweeps.answer import sweep_csv
 from gangproof.designs.sweeps.grid import Grid, assignments_of
 from gangproof.designs.sweeps.plot import plot as draw
 from gangproof.runtime.arguments import StrPath, bytes_of, check_choice, selection_of, with_checked_limits
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError, UserError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
 from gangproof.runtime.signatures import signature_of
 from model.language import Machine
 from model.parameters.points import sizes_of
+from model.results.doubts import ResultCode
 from specs._support.loading import Instance
 from specs._support.parameters import parameters_of
 
@@ -94,7 +96,7 @@ def sweep(
     return found
 
 
-def _shrunk_tables(instance: Instance, grid: Grid, there: Machine) -> Iterator[str]:
+def _shrunk_tables(instance: Instance, grid: Grid, there: Machine) -> Iterator[Diagnostic]:
     """Warn of each table that has one element at every point, such as ``there``, but has several by default."""
     for parameter in parameters_of(instance.function):
         name, default = parameter.name, parameter.default
@@ -104,7 +106,8 @@ def _shrunk_tables(instance: Instance, grid: Grid, there: Machine) -> Iterator[s
         usual = sizes_of(instance.machine)
         single = (sort.__name__ for sort, declared in there.sorts.items() if declared.size == 1)
         if shrunk := [sort for sort in single if usual.get(sort) == len(default)]:
-            yield (
+            yield Diagnostic.note(
+                ResultCode.SHRUNK_TABLE,
                 f"each value of {name} is a whole table, so every point has only one {shrunk[0]}, and not "
-                f"{len(default)}. To give each element a range, use `check`"
+                f"{len(default)}. To give each element a range, use `check`",
             )

@@ -14,6 +14,7 @@ from io import FileIO
 from pathlib import Path
 from typing import Final
 
+from gangproof.designs.sweeps.earlier_releases import with_missing_fields
 from gangproof.designs.sweeps.points import EXIT_STATUS, Point
 from gangproof.runtime.errors import explain_platform
 from model.results.errors import FileError
@@ -65,7 +66,7 @@ class Journal:
         except ValueError, RecursionError:
             found = None
         if isinstance(found, dict):
-            found = {"changes": "", "wording": "", "release": "", **found}  # earlier releases did not write these
+            found = with_missing_fields(found)
         if not (
             isinstance(found, dict)
             and {name: type(value) for name, value in found.items()} == _TYPES

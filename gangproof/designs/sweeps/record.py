@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 from gangproof.designs.sweeps.grid import Grid
 from gangproof.designs.sweeps.points import EXIT_STATUS, Point
+from gangproof.runtime.diagnostic import Diagnostic
 from specs._support.subjects import subjects_text
 
 
@@ -15,7 +16,7 @@ class SweepRecord:
     grid: Grid
     points: tuple[Point, ...]
     reused: int
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     only: tuple[str, ...] = ()
     """The properties that the option ``only`` asked for."""
 

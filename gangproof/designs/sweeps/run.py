@@ -13,6 +13,7 @@ from joblib import Parallel, cpu_count, delayed
 
 from gangproof.designs.specs import command_words
 from gangproof.designs.sweeps.answer import SWEEP, sweep_blocks, sweep_rows
+from gangproof.designs.sweeps.earlier_releases import earlier_point, needs_migration, upgraded_point
 from gangproof.designs.sweeps.grid import Grid, assignments_of, read_grid
 from gangproof.designs.sweeps.journal import open_journal
 from gangproof.designs.sweeps.plot import plot
@@ -21,9 +22,7 @@ from gangproof.designs.sweeps.points import (
     Options,
     Point,
     check_point,
-    earlier_point,
-    needs_migration,
-    stored_point,
+    digest_of,
 )
 from gangproof.designs.sweeps.record import SweepRecord
 from gangproof.designs.sweeps.source import Source, source_of
@@ -31,9 +30,11 @@ from gangproof.output.answer import Answer, Json, to_json
 from gangproof.output.document import Block
 from gangproof.output.rows import Row
 from gangproof.runtime.backends import workers_of
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.search.memory import default_budget
 from model.language import Machine
 from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
+from model.results.doubts import ResultCode
 from specs._support.loading import Instance, SpecLoadError
 from specs._support.parameters import parameters_of
 from specs._support.subjects import subject_of
@@ -145,7 +146,7 @@ def _stored(
             machine = source.machine(assignments_of(parameters))
         except SpecLoadError:
             continue  # a worker will report it as invalid
-        if stored := stored_point(machine, options, by_digest):
+        if stored := _stored_point(machine, options, by_digest):
             reused.append(replace(stored, parameters=parameters, about=subject_of(machine)))
         elif earlier := earlier_point(machine, options, by_digest):
             reused.append(replace(earlier, parameters=parameters, about=EARLIER))
@@ -154,7 +155,15 @@ def _stored(
     return reused, unmigrated
 
 
-def _warnings(reused: Sequence[Point], grid: Grid, results: object) -> Iterator[str]:
+def _stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
+    """Return the stored answer for ``machine``, unless a check would now give another."""
+    point = by_digest.get(digest_of(machine, options)) or upgraded_point(machine, options, by_digest)
+    if point is None or (machine.warnings and "holds" in point.properties.values()):
+        return None
+    return point
+
+
+def _warnings(reused: Sequence[Point], grid: Grid, results: object) -> Iterator[Diagnostic]:
     """Name the points that are about an earlier spec. All others are about today's."""
     varying = [name for name, values in grid.values.items() if len(values) > 1] or list(grid.values)
     for release in dict.fromkeys(point.earlier_spec for point in reused if point.earlier_spec):
@@ -163,4 +172,5 @@ def _warnings(reused: Sequence[Point], grid: Grid, results: object) -> Iterator[
         if len(points) > _MAX_NAMED:
             named.append(f"{len(points) - _MAX_NAMED:,} more")
         subject = f"The result in {results} for {'; '.join(named) or 'the defaults'}"
-        yield earlier_spec_warning(subject, release, "use a new results file")
+        message = earlier_spec_warning(subject, release, "use a new results file")
+        yield Diagnostic.note(ResultCode.EARLIER_RELEASE, message)

@@ -51,7 +51,7 @@ from model.prove.certificate.contents import (
     in_state,
 )
 from model.prove.certificate.definitions import Definitions
-from model.prove.certificate.earlier import renewal_warning
+from model.prove.certificate.earlier_releases import renewal_warning
 from model.prove.certificate.making import lemma_formulas
 from model.prove.certificate.obligations import proof_obligations
 from model.prove.certificate.read import ANY_VALUE_VERSION, Certified

@@ -11,6 +11,7 @@ import enum
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
+from gangproof.runtime.diagnostic import Diagnostic
 from model.language import Machine
 from model.lowering.lower import Program, lower, lower_as_released
 from model.parameters.smt.solving import Deadline, OutOfTime
@@ -58,7 +59,7 @@ class Checked:
     passed: int
     solver: str | None
     seconds: float
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Diagnostic, ...] = ()
     any_size: AnySize | None = field(default=None, kw_only=True)
     """The sizes and values that it covers, if it is not about one machine."""
     liveness: tuple[str, ...] = field(default=(), kw_only=True)

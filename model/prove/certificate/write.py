@@ -1,7 +1,7 @@
 """Generates a certificate from the spec: a header, the `definitions`, and the proof `obligations` about them.
 
 Verification generates the certificate again and compares it with the stored file. If that is from another release
-and differs, `earlier` checks its lemmas instead.
+and differs, `earlier_releases` checks its lemmas instead.
 """
 
 from __future__ import annotations

@@ -12,8 +12,8 @@ be rebuilt. Since states are only bits, the file also names the spec that gives 
 - `file_format` has the layout of the file. Start there.
 - `writing` replaces a file atomically, and never one that is not this search's to replace.
 - `reading` loads a file into a new search.
-- `matching` decides whether a file is of this spec, also if an earlier release wrote it.
-- `earlier_releases` makes up for what the files of those releases lack.
+- `matching` decides whether a file is of this spec.
+- `earlier_releases` finds the machine of a file from another release, and makes up for what the file lacks.
 
 The module `saving`, beside this folder, decides when to write.
 """

@@ -1,6 +1,19 @@
-"""Makes up for what the checkpoint of an earlier release lacks, once its states have been loaded.
+"""Resumes the checkpoint of an earlier release.
 
-Such a file can have valid states, but a header that says too little:
+**Before it is read, `machine_to_resume` finds its machine.** An upgrade can change a bundled spec under the user's
+hands. So the file of a bundled spec, or of a variation of one, also *carries* the whole machine, and since release
+0.4.0 is *stamped* with its release.
+
+- A file with today's digest, or with one that the first release computed, resumes with today's machine.
+- So does a file of release 0.8.0 that differs only in its *checks*, the generated properties that a value is not none
+  where it is read. Today a variation that changes a guard also renews the checks that contain it, and 0.8.0 did not.
+- A file resumes with the machine that it carries, and a warning, if the bundled spec has changed since, another release
+  wrote it, and the user's own changes are the same.
+- Any other file of the same bundled spec and parameters needs ``gangproof migrate`` if it has no stamp. Only the old
+  release can tell whether the spec was changed by the user or by an upgrade.
+
+**After it is read, `adapt_to_this_release` makes up for what it lacks.** It can have valid states, but a header that
+says too little:
 
 - It may not show that today's code packs a state into the same bits. Then we test that on the states themselves.
 - It may number the *events* (violations and other things that a search watches for) differently, or the *instances*
@@ -11,22 +24,73 @@ Both take about as long as the stored search did, so today's files are spared th
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.kernels import context as c
-from model.explore.packing import PackedProgram
-from model.explore.search.checkpoint.file_format import CheckpointError, Header
-from model.explore.search.checkpoint.matching import INCOMPATIBLE, is_of_first_release
+from model.explore.packing import PackedProgram, pack
+from model.explore.search.checkpoint.file_format import (
+    CheckpointError,
+    Header,
+    is_of_first_release,
+    read_header,
+)
+from model.explore.search.checkpoint.matching import INCOMPATIBLE, is_of, is_same_call
 from model.explore.search.events import read_logs
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Search
 from model.explore.search.shard import Block, Shard
 from model.language import Machine
+from model.language.storage.carried import earlier_form, is_stamped
+from model.language.storage.kept_checks import as_in_release_0_8
+from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning
 from model.language.terms.listed import listed
+from model.results.doubts import ResultCode
+
+
+def machine_to_resume(
+    path: Path, machine: Machine, words: Sequence[str] = ()
+) -> tuple[Machine, tuple[Diagnostic, ...]]:
+    """Return the form of ``machine`` that the checkpoint was written for, and a warning if that is an earlier one.
+
+    If there is none, return ``machine``, for which `mismatch` gives the reason. ``words`` are for `NeedsMigration`.
+    """
+    if machine.bundled is None:  # no upgrade changes a spec that is all the user's
+        return machine, ()
+    try:
+        with path.open("rb") as file:
+            header = read_header(path, file)
+    except CheckpointError, OSError:
+        return machine, ()
+    if is_of(header, machine) or _with_checks_of_0_8(header, machine):
+        return machine, ()
+    try:
+        earlier = earlier_form(machine, header.get("carried"))
+    except ValueError:
+        raise CheckpointError(f"{path} has a machine that this version of gangproof cannot read") from None
+    if earlier is not None:
+        old, release = earlier
+        message = earlier_spec_warning(path, release, "check it without the checkpoint")
+        return old, (Diagnostic.note(ResultCode.EARLIER_RELEASE, message),)
+    if not is_stamped(header.get("carried")) and is_same_call(header, machine):
+        raise NeedsMigration(path, "its states are not those of today's spec", words)
+    return machine, ()
+
+
+def _with_checks_of_0_8(header: Header, machine: Machine) -> Machine | None:
+    """Return ``machine`` with the checks that it had in release 0.8.0, if the file is of that and not of today's."""
+    earlier = as_in_release_0_8(machine)
+    return earlier if earlier and is_of(header, earlier) and not is_of(header, machine) else None
+
+
+def stored_program(header: Header, program: PackedProgram) -> PackedProgram:
+    """Return ``program``, or its form with the checks of release 0.8.0 if that has written the file."""
+    earlier = _with_checks_of_0_8(header, program.machine)
+    return program if earlier is None else pack(earlier, symmetry=program.canonical is not None)
 
 
 def adapt_to_this_release(path: Path, header: Header, search: Search, stored: PackedProgram) -> None:

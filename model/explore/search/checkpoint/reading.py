@@ -20,7 +20,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.explore.kernels import context as c
-from model.explore.search.checkpoint.earlier_releases import adapt_to_this_release
+from model.explore.search.checkpoint.earlier_releases import adapt_to_this_release, stored_program
 from model.explore.search.checkpoint.file_format import (
     CHECKSUM_BYTES,
     PIECE_BYTES,
@@ -29,7 +29,7 @@ from model.explore.search.checkpoint.file_format import (
     boundaries,
     read_header,
 )
-from model.explore.search.checkpoint.matching import mismatch, stored_program
+from model.explore.search.checkpoint.matching import mismatch
 from model.explore.search.events import Occurrence
 from model.explore.search.levels import Found
 from model.explore.search.search import Search

@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from gangproof.runtime.errors import explain_platform
+from model.explore.search.checkpoint.earlier_releases import stored_program
 from model.explore.search.checkpoint.file_format import (
     CHECKSUM_BYTES,
     MAGIC,
@@ -30,7 +31,7 @@ from model.explore.search.checkpoint.file_format import (
     read_header,
     sections,
 )
-from model.explore.search.checkpoint.matching import mismatch, stored_program
+from model.explore.search.checkpoint.matching import mismatch
 from model.explore.search.search import Search
 
 with explain_platform("the model checker"):

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from gangproof.runtime.diagnostic import Diagnostic
 from model.language import Machine
 from model.language.storage.lineage import present_release
 from model.language.storage.upgrades import NeedsMigration
@@ -26,7 +27,9 @@ from model.prove.certificate.check import (
 from model.prove.certificate.read import Certified
 from model.prove.certificate.write import certificate, lineage_of
 from model.prove.claims import claims
+from model.results.doubts import ResultCode
 from model.results.errors import FileError
+from model.results.proof import assumptions
 
 
 def check_in_any_release(
@@ -51,9 +54,20 @@ def check_in_any_release(
     return checked if renewed.answer is Answer.REFUSED else replace(renewed, warnings=(renewal_warning(certified),))
 
 
-def renewal_warning(certified: Certified) -> str:
+def renewal_warning(certified: Certified) -> Diagnostic:
     """What a user must know if the checks in the file were not the ones that were solved."""
-    return f"{certified.path} is from another release. Its checks differ, so its lemmas were checked against the spec."
+    why = "Its checks differ, so its lemmas were checked against the spec."
+    return Diagnostic.note(ResultCode.EARLIER_RELEASE, f"{certified.path} is from another release. {why}")
+
+
+def follows_tuples(releases: Sequence[object]) -> bool:
+    """Return whether a proof for any size, by the ``releases`` that its file names, left tuples open as we do today."""
+    return "0.6.0" not in releases
+
+
+def assumed_properties(certified: Certified) -> tuple[str, ...]:
+    """Before 0.6.0, a certificate for one size could use the built-in properties without proving them."""
+    return () if certified.is_for_any_size else assumptions(certified.claims)
 
 
 def _may_have_another_translation(certified: Certified, machine: Machine) -> bool:
@@ -91,7 +105,8 @@ def _check_newer_spec(
         return Checked(
             certified, Answer.UNKNOWN, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=deadline.spent
         )
-    return replace(checked, warnings=(f"{earlier}. A newer spec exists, so its lemmas were checked against that one.",))
+    message = f"{earlier}. A newer spec exists, so its lemmas were checked against that one."
+    return replace(checked, warnings=(Diagnostic.note(ResultCode.EARLIER_RELEASE, message),))
 
 
 def _check_lemmas(certified: Certified, machine: Machine, deadline: Deadline, tell: Tell) -> Checked:
