@@ -14,7 +14,8 @@ def guard_blocks(enabling: Enabling, place: str) -> Iterator[Block]:
     failing = []
     for guard in enabling.guards:
         if not guard.holds:
-            failing += [*guard.lines, Fact(1, f"({guard.at} requires {guard.requirement})")]
+            failing += [Fact(line.depth, line.text) for line in guard.lines]
+            failing.append(Fact(1, f"({guard.at} requires {guard.requirement})"))
     verdict = f"enabled {place}." if enabling.enabled else f"blocked {place} by"
     opening: list[Block] = [Section(f"{enabling.call} is {verdict}", [Facts(failing)])]
     if enabling.choices is not None:

@@ -121,7 +121,7 @@ def sweep(
         # A violation that was just found is an answer, whatever the old results say.
         if not any(done[_key(each)].verdict == "violated" for each in left):
             raise advice
-        notes += (str(advice),)
+        notes += (Diagnostic.note(ResultCode.EARLIER_RELEASE, str(advice)),)
     return Sweep(instance.name, grid, tuple(done[_key(each)] for each in wanted), reused, notes, options.only)
 
 
