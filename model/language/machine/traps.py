@@ -190,7 +190,7 @@ class _Code:
                 self._check_called(operand_before(self.instructions, right.start), each)
                 self._check_called(right, each)
             elif each.opname == "TEST_NONE":
-                if self._is_element(operand_before(self.instructions, i)) and not self._is_in(ast.Assert, each):
+                if self._is_element(operand_before(self.instructions, i)):
                     self.identity_test = USE_IS_NONE, _location(each, self.code)
             elif each.opname == "TEST_TRUTH":
                 self._check_called(operand_before(self.instructions, i), each)

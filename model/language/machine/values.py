@@ -142,6 +142,13 @@ def local(init: Operand, *, over: Any = None) -> Any:
 
 def _assigned_name(frame: FrameType) -> str | None:
     """Return the Python name that gets the result of the running call."""
+    if OPEN.recording is not None and OPEN.recording.is_translated:  # other calls stand between that and the name
+        source = source_of(frame.f_code)
+        call = None if source is None else source.expression(frame.f_code, frame.f_lasti)
+        match source and call and source.parents[call]:
+            case ast.Assign([ast.Name(name)]) | ast.AnnAssign(ast.Name(name)):
+                return name
+        return None
     instructions, i = bytecode.executing(frame)
     store = instructions[i + 1]
     is_name = store.opname in ("STORE_LOCAL", "STORE_NAME") and store.argval.isidentifier()

@@ -7,7 +7,7 @@
 - `late_changes`: a Python value must not change after a body has read it.
 - `misread` and `uncalled`: Python must mean what the code seems to say.
 - `python_objects`: ``is None`` must not be applied to an element that depends on the state.
-- `simultaneous`: beside plain Python, the passes of a loop that happen at once must not depend on each other.
+- `simultaneous`: in a loop that reads as plain Python, passes that happen at once must not depend on each other.
 - `chance`: no random number and no clock may go into the machine.
 - `declaring` and `outside_bodies`: the code that declares a machine must not apply ``is`` to a value of the state.
 - `trivial`: a property must depend on the state, and a step property on the step.
@@ -81,6 +81,8 @@ class Audit:
     """Those of ``reached`` that these bodies have run."""
     unwatched: dict[str, Location] = field(default_factory=dict, kw_only=True)
     """The bodies whose tracing was disturbed, by name."""
+    doubts: dict[str, dict[Location, str]] = field(default_factory=dict, kw_only=True)
+    """By the name of a body, its `Recording.doubts`."""
     wrong_tests: dict[int, declaring.Findings] = field(default_factory=dict, kw_only=True)
     """The findings of `declaring`, for each of ``scopes``."""
     _notes: dict[str, Notes] = field(default_factory=dict, kw_only=True)
@@ -109,6 +111,7 @@ class Audit:
             "errors",
             "cells",
             "unwatched",
+            "doubts",
             "wrong_tests",
             "_notes",
         )
@@ -139,6 +142,7 @@ class Audit:
     def forget(self, name: str) -> None:
         """Drop the findings of the part ``name``, which is replaced or removed, as when its cell runs again."""
         self.unwatched.pop(name, None)
+        self.doubts.pop(name, None)
         if (old := self._notes.pop(name, None)) is not None:
             unused = old.functions - self._all_notes().functions
             self.functions = {key: each for key, each in self.functions.items() if key not in unused}
@@ -192,6 +196,8 @@ class Audit:
         """Record what a body has built, and what of that it has lost."""
         if recording.is_translated:
             self.translated |= {recording.name}
+        if recording.doubts:
+            self.doubts[recording.name] = self.doubts.get(recording.name, {}) | recording.doubts
         self._found = None
         if not all(owner_of(site.call.code).is_shipped for site in sites):
             from model.language.slips.lost import unused_sites
@@ -256,6 +262,8 @@ class Audit:
             yield from self.aliases.get(action.name, ())
         for name, at in self.unwatched.items():
             yield at, f"{name} could not be checked for a wrong 'is', because {WHY_INCOMPLETE}"
+        for doubts in self.doubts.values():
+            yield from doubts.items()
         yield from undeclared.findings(self, machine)
         for file in names.files.values():
             for node in file.nodes():

@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterator
 from model.language.python.errors import Location, SpecError
 from model.language.python.source import nodes_in
 from model.language.slips.names import UNKNOWN, File, quoted
+from model.language.terms.refused import NoPythonValue
 
 type Findings = Iterator[tuple[ast.stmt | ast.expr | ast.excepthandler | ast.pattern, str]]
 
@@ -140,7 +141,7 @@ def _why_fixed(test: ast.expr, file: File) -> str | None:
     """Return why no parameter can change the result of ``test``. A named constant counts as a parameter."""
     value = file.value(test)
     match test:
-        case ast.UnaryOp(op=ast.Invert()):
+        case ast.UnaryOp(op=ast.Invert()) if not file.is_symbolic(test):
             return "on a Python bool, ~ gives -1 or -2, which are both true; use 'not'"
         case ast.BinOp(op=ast.BitOr(), left=left, right=right):
             return next((_why_fixed(each, file) for each in (left, right) if isinstance(each, ast.UnaryOp)), None)
@@ -180,6 +181,8 @@ def _why_same_answer(left: ast.expr, op: ast.cmpop, right: ast.expr, file: File)
     for option in options:
         for a, b in itertools.permutations((file.value(left), file.value(option))):
             if b is UNKNOWN or b is None or isinstance(a, type(b)) or isinstance(b, type(a)):
+                continue
+            if isinstance(b, NoPythonValue):  # which makes the comparison itself, or refuses it
                 continue
             if (isinstance(a, enum.Enum) and not isinstance(a, int)) or (isinstance(a, int) and isinstance(b, str)):
                 return f"a value of type {type(a).__name__} never equals one of type {type(b).__name__}"

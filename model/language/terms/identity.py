@@ -25,12 +25,17 @@ from model.language.python.origins import ORIGINS
 from model.language.python.redirection import BORROWING, TRANSLATOR, code_of, needs_translation
 from model.language.python.watching import Watch
 from model.language.terms.environments import Environment
-from model.language.terms.expressions import Expr
+from model.language.terms.expressions import Expr, Symbol
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.types import INT, EnumType
 
 USE_EQUALITY: Final = "'is' compares Python objects, not values of the state; use == or !="
 USE_IS_NONE: Final = "'is' compares Python objects, not values of the state; use .is_none()"
+_NO_CLASS_PATTERN: Final = "a class pattern inspects a symbol, not its value; use values, None or an if statement"
+_NONE_OR_ABSENT: Final = (
+    "this 'is None' asks whether an optional argument or variable exists, and not whether the element is none in "
+    "this state; for that, use .is_none()"
+)
 
 _IDENTITY_FUNCTIONS: Final = {"is_": operator.is_, "is_not": operator.is_not}
 _NONE_FUNCTIONS: Final = {"is_none": operator.is_none, "is_not_none": operator.is_not_none}
@@ -60,13 +65,20 @@ class WatchedRuns:
         return self.in_core if TRANSLATOR.get() is None else self.translated
 
 
-def call_checked[T](body: Callable[[], T]) -> tuple[T, bool]:
-    """Return the result of ``body``, and whether all of it was seen. Raise SpecError for the first wrong ``is``."""
+def call_checked[T](body: Callable[[], T], doubts: dict[Location, str] | None = None) -> tuple[T, bool]:
+    """Return the result of ``body``, and whether all of it was seen. Raise SpecError for the first wrong ``is``.
+
+    Each ``is None`` that may have been meant in another way is added to ``doubts``.
+    """
     mistakes: list[tuple[str, Location]] = []  # an error in a tracer would end all tracing
 
     def check(frame: FrameType, event: str, _argument: object) -> None:
-        if event == "opcode" and (message := _mistake(frame)):
+        if event != "opcode":
+            return
+        if message := _mistake(frame):
             mistakes.append((message, line_of(frame)))
+        elif doubts is not None and _may_ask_for_element(frame):
+            doubts[line_of(frame)] = _NONE_OR_ABSENT
 
     def enter(frame: FrameType) -> bool:
         if not needs_watching(frame):
@@ -121,6 +133,11 @@ def mistake_outside_bodies(frame: FrameType) -> str | None:
 
 def _mistake(frame: FrameType) -> str | None:
     """Return what is wrong with the instruction that ``frame`` is about to run."""
+    if stack.steps(frame.f_code)[frame.f_lasti].opname == "MATCH_CLASS":
+        subject, kind, _ = stack.operands(frame, 3)
+        is_of_values = isinstance(kind, type) and issubclass(kind, int | enum.Enum | Symbol) and kind is not Symbol
+        is_missed = issubclass(type(subject), NoPythonValue) and is_of_values and not isinstance(subject, kind)
+        return _NO_CLASS_PATTERN if is_missed and not isinstance(subject, Symbol) else None
     pair = _compared(frame)
     for value, other in zip(pair, reversed(pair), strict=True):
         if _may_equal(value, other):
@@ -161,21 +178,32 @@ def _may_equal(value: Any, other: object) -> bool:
     return issubclass(kind, NoPythonValue | int | str)
 
 
+def _may_ask_for_element(frame: FrameType) -> bool:
+    """Whether ``frame`` is about to compare None with an element that is none in some states."""
+    pair = _compared(frame)
+    has_none = any(operand is None for operand in pair)
+    return has_none and any(map(_may_be_none, pair)) and not is_diagnostic(line_of(frame))
+
+
+def _may_be_none(value: object) -> bool:
+    from model.language.terms.indexing import ComputedElement
+
+    return isinstance(value, ComputedElement) and value._may_be_none
+
+
 def _asks_for_element(value: object, frame: FrameType) -> bool:
     """Whether ``value is None`` asks about an element that depends on the state.
 
     It may instead ask whether a helper got an optional argument, or whether the spec has declared a variable.
     """
-    from model.language.terms.indexing import ComputedElement
-
-    if not isinstance(value, ComputedElement) or not value._may_be_none:
+    if not _may_be_none(value):
         return False
     code = frame.f_code
     parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
     names = [name for name in parameters if frame.f_locals.get(name) is value]
     if not names:
         at = line_of(frame)
-        is_accepted = is_diagnostic(at, ast.Assert) or INTENDED.search(linecache.getline(at.file, at.line))
+        is_accepted = is_diagnostic(at) or INTENDED.search(linecache.getline(at.file, at.line))
         is_variable = hasattr(type(value), "now")
         return ORIGINS.get() is not None and not is_variable and not is_accepted
     header = definition(code)

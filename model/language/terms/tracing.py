@@ -195,6 +195,8 @@ class Recording:
     """Whether its translation is so unlike its source that listings quote the source."""
     functions: list[CodeType] = field(default_factory=list, kw_only=True)
     """If it is translated: the body and the helpers that have run."""
+    doubts: dict[Location, str] = field(default_factory=dict, kw_only=True)
+    """The lines that the core has accepted, but that Python may run differently. They are likely slips."""
     _names: set[str] = field(default_factory=set)
     _labels: set[str] = field(default_factory=set, kw_only=True)
     _first_update: int = 0
@@ -238,9 +240,15 @@ class Recording:
             )
             self.late_reads[id(read)] = (read, SpecError(message, where()))
 
-    def take_back_read(self, read: Expr) -> None:
-        """The read belongs to a ``+=``."""
+    def take_back_read(self, read: Expr, variable: VariableBase) -> None:
+        """The read of ``variable`` belongs to a ``+=``."""
         self.late_reads.pop(id(read), None)
+        writes = (u.origin for u in self.updates[self._first_update :] if u.variable is variable and u.origin)
+        if read.origin is not None and any(write.number > read.origin.number for write in writes):
+            self.doubts[where()] = (
+                f"the right side of this += also writes {variable.name}, and in Python that write could be lost; "
+                "compute the right side first"
+            )
 
     def write(self, variable: VariableBase, indices: tuple[Expr, ...], adds: bool, value: Expr) -> None:
         """Record a write."""
@@ -382,7 +390,7 @@ def _record(
     try:
         OPEN.recording = recording
         with redirected_helpers() as recording.passed:
-            result = _run(name, lambda: as_read(body)(*arguments), machine)
+            result = _run(recording, lambda: as_read(body)(*arguments))
         for each in errors:
             if each.was_caught:
                 raise SpecError(f"{each.message} (the spec caught this error, and went on)", each.at)
@@ -409,12 +417,13 @@ def _record(
     return recording, result
 
 
-def _run(name: str, body: Callable[[], object], machine: Machine | None) -> object:
+def _run(recording: Recording, body: Callable[[], object]) -> object:
+    machine = recording.machine
     if machine is not None and not machine._audit.watched.includes_this_run():
         return body()
-    result, is_complete = call_checked(body)
+    result, is_complete = call_checked(body, recording.doubts)
     if machine is not None and not is_complete:
-        machine._audit.unwatched[name] = where()
+        machine._audit.unwatched[recording.name] = where()
     return result
 
 

@@ -230,7 +230,7 @@ class VariableBase(Symbolic):
         if self.is_local and not any(each.variable is self for each in current.updates):
             raise SpecError(f"{self.name} is local to the action that declares it at line {self.at.line}", where())
         if isinstance(value, Addition):
-            current.take_back_read(value.read)
+            current.take_back_read(value.read, self)
             current.unwritten.pop(id(value), None)
             same = value.read.variable is self and all(x is y for x, y in zip(value.read.indices, indices, strict=True))
             if not same:

@@ -37,6 +37,7 @@ from model.language.translation.values import (
     choice,
     depends_on,
     expressions_in,
+    has_object,
     selected,
     type_of,
     with_name,
@@ -220,7 +221,7 @@ class _Search:
 
     def _at_first(self, value: Any) -> Any:
         """Return ``value`` in the first pass that leaves the loop."""
-        if depends_on(value, self._placeholders):
+        if depends_on(value, self._placeholders) or has_object(value):
             self._scope.give_up()
         if not depends_on(value, self._symbols):
             return value

@@ -23,10 +23,16 @@ from model.language.translation.comparisons import is_symbolic, truth
 from model.language.translation.compiling import is_translated, translated
 from model.language.translation.containers import Container, Dict, List
 from model.language.translation.iteration import Generated, items_of
-from model.language.translation.operators import check_is_certain, value, variable_of
+from model.language.translation.operators import (
+    changes_pythons_object,
+    check_is_certain,
+    is_certain,
+    is_pythons_container,
+    value,
+    variable_of,
+)
 from model.language.translation.reading import current, refuse
 from model.language.translation.values import Either, definite, is_tuple, tuple_like, type_of
-from model.language.vocabulary.quantifiers import Cases
 
 
 @dataclass
@@ -37,13 +43,13 @@ class Call:
     is_translated: bool
     """Whether the callee understands the values of this package."""
     copies: list[tuple[Any, list[Any]]] = field(default_factory=list)
-    """The Python containers that it has got in place of working copies, each with its contents."""
+    """The Python containers that it has got and must not change, each with its contents."""
 
 
 def callee(function: Any) -> Any:
     """Return what runs in place of ``function``."""
     function = definite(function)
-    if isinstance(getattr(function, "__self__", None), random.Random | Iterator):
+    if isinstance(getattr(function, "__self__", None), random.Random | Iterator) or changes_pythons_object(function):
         check_is_certain()
     replacement = functions.replacement_of(function)
     if replacement is None and isinstance(function, type | FunctionType):
@@ -105,17 +111,16 @@ def _contents(container: Any) -> list[Any]:
 def exported(given: Any, copies: list[tuple[Any, list[Any]]] | None = None) -> Any:
     """Return ``given`` as code that is not translated knows it."""
     if isinstance(given, Generated):
-        items = items_of(given)
-        if any(item.symbols for item in items) and all(item.is_present is True for item in items):
-            return Cases((item.symbols, definite(item.value)) for item in items)
-        given = List(items)
+        given = List(items_of(given))
     if isinstance(given, Container):
         plain = given.as_python()
-        if isinstance(plain, list):
-            plain = [exported(part) for part in plain]
+        if isinstance(plain, list | tuple):
+            plain = type(plain)(exported(part) for part in plain)
         if copies is not None:
             copies.append((plain, _contents(plain)))
         return plain
+    if copies is not None and is_pythons_container(given) and not is_certain():
+        copies.append((given, _contents(given)))
     if isinstance(given, Either):
         return truth(given) if _is_used_as_condition(given) else definite(given)
     if is_tuple(given):

@@ -135,7 +135,9 @@ def _is_same_value(left: Any, right: Any) -> Any:
     is_int_enum = any(isinstance(value, enum.IntEnum) for value in (left, right))
     if kinds == [INT, INT] or (INT in kinds and is_int_enum):
         refuse("'is' does not compare numbers; use == or !=")
-    if any(isinstance(value, str) for value in (left, right)):
+    if INT in kinds and BOOL in kinds:  # as in `(free and fits) is False`
+        refuse("'is' compares a number with a boolean here; test its truth, or use ==")
+    if any(type(value) is str for value in (left, right)):
         refuse("a value of the state is never a text; compare it with a member of its enum")
     if kinds[0] != kinds[1]:  # a marker, such as Default.UNSET
         return both(is_none(left), is_none(right))

@@ -12,6 +12,7 @@ from typing import Any, ClassVar, NoReturn, Self, cast
 
 from model.language.terms.expressions import Expr, Symbol
 from model.language.terms.indexing import bound_symbol
+from model.language.terms.per_element import refuse_text
 from model.language.translation import items as contents
 from model.language.translation.comparisons import equal, is_symbolic, ordered
 from model.language.translation.conditions import Condition, Symbols, both, either, exists, for_all, named, negation
@@ -25,6 +26,7 @@ from model.language.translation.values import (
     choice,
     defined_if,
     definite,
+    has_object,
     is_tuple,
     sort_of,
     with_name,
@@ -73,7 +75,9 @@ class Container(Compound):
         self._is_read_only = False
 
     def __repr__(self) -> str:
-        return self._name or f"a {self.kind.__name__}"
+        text = self._name or f"a {self.kind.__name__}"
+        refuse_text(text)
+        return text
 
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("_") or not hasattr(self.kind, name):
@@ -95,6 +99,10 @@ class Container(Compound):
             scope.read.append(self)
         return self._items
 
+    def version(self) -> list[object]:
+        """See `Compound`. Each change makes a new list of items."""
+        return [self._items, *(part for _, option in self.options for part in option.version())]
+
     def members(self) -> list[Item]:
         """Return what a loop over it gets."""
         return self.stored()
@@ -109,7 +117,8 @@ class Container(Compound):
 
     def equals(self, other: Any) -> Condition:
         """Return ``self == other``."""
-        if type(other) is not type(self) and not isinstance(other, self.kind):
+        kinds = {self.kind, other.kind if isinstance(other, Container) else type(other)}
+        if len(kinds) > 1 and kinds != {set, frozenset} and not isinstance(other, self.kind):
             refuse(f"this compares {self!r} with {other!r}, which is never equal to it")
         return self._equals(adopted(other))
 
@@ -132,7 +141,7 @@ class Container(Compound):
         stored = self.stored()
         if not all(item.is_fixed for item in stored):
             refuse(f"the contents of this {self.kind.__name__} depend on the state, so only your own code can use it")
-        in_order = stored if self.kind is set else contents.one_by_one(stored)
+        in_order = stored if isinstance(self, Set) else contents.one_by_one(stored)
         return self.kind(item.value for item in in_order)
 
     # ---- as a part of another value
@@ -217,7 +226,7 @@ class Container(Compound):
             self._items = contents.concatenated(self._items, added)
             return
         # The passes of these loops happen at once, so the ranks must say which pass has added an item.
-        if sum(self is filled for filled in loops[0].filled) > 1:
+        if sum(self is filled for filled in loops[0].filled) > 1 or any(has_object(item.value) for item in added):
             loops[-1].give_up(Form.UNROLLED)
         ranks = tuple(rank for loop in loops for rank in loop.item.ranks)
         symbols = tuple(symbol for loop in loops for symbol in loop.item.symbols)
@@ -244,7 +253,7 @@ class Container(Compound):
 class List(Container):
     """A list."""
 
-    kind = list
+    kind: ClassVar[type] = list
 
     def _equals(self, other: List) -> Condition:
         mine, theirs = self.stored(), items_of(other)
@@ -272,7 +281,7 @@ class List(Container):
         """Return ``self[index]``."""
         stored = self.stored()
         if isinstance(index, slice):
-            return List(self._sliced(index))
+            return self._new(self._sliced(index))
         if type(index) is int and index < 0:
             stored, index = contents.reversed_items(stored), -index - 1
         position = self._position(index)
@@ -382,6 +391,12 @@ class List(Container):
         self._become(contents.reversed_items(self.stored()))
 
 
+class Tuple(List):
+    """A tuple whose length depends on the state or on a sort. `operators` keeps all changes from it."""
+
+    kind = tuple
+
+
 def sorted_items(items: Sequence[Item], key: Any, *, is_descending: Any) -> list[Item]:
     """Return ``items`` in the order of ``key``, which is None or a translated function."""
     if is_symbolic(is_descending):
@@ -397,7 +412,7 @@ def sorted_items(items: Sequence[Item], key: Any, *, is_descending: Any) -> list
 class Set(Container):
     """A set. It stores each value as often as it was added."""
 
-    kind = set
+    kind: ClassVar[type] = set
 
     def members(self) -> list[Item]:
         """Return each value once."""
@@ -442,17 +457,17 @@ class Set(Container):
 
     def union(self, other: Any) -> Set:
         """As in Python."""
-        return Set(contents.concatenated(self.stored(), items_of(other)))
+        return self._new(contents.concatenated(self.stored(), items_of(other)))
 
     def intersection(self, other: Any) -> Set:
         """As in Python."""
         theirs = other.stored() if isinstance(other, Set) else items_of(other)
-        return Set(item.where(contents.contains(theirs, item.value)) for item in self.stored())
+        return self._new(item.where(contents.contains(theirs, item.value)) for item in self.stored())
 
     def difference(self, other: Any) -> Set:
         """As in Python."""
         theirs = other.stored() if isinstance(other, Set) else items_of(other)
-        return Set(item.where(negation(contents.contains(theirs, item.value))) for item in self.stored())
+        return self._new(item.where(negation(contents.contains(theirs, item.value))) for item in self.stored())
 
     @_changing
     def add(self, value: Any) -> None:
@@ -484,6 +499,12 @@ class Set(Container):
         """As in Python."""
         demand(self.has(value))
         self.discard(value)
+
+
+class FrozenSet(Set):
+    """A set from which `operators` keeps all changes."""
+
+    kind = frozenset
 
 
 def _leaves(values: Iterable[Any]) -> Iterator[Any]:
@@ -571,6 +592,13 @@ class Dict(Container):
         if is_new is not False:
             self._add([Item((key, value), (Rank(0),), is_new)])
 
+    def update(self, source: Any = (), /, **keywords: Any) -> None:
+        """As in Python."""
+        pairs = adopted(source).stored() if isinstance(source, Dict | Mapping) else items_of(source)
+        for pair in contents.one_by_one([*pairs]) + contents.numbered(list(keywords.items())):
+            with for_item(pair, may_write=True):
+                self.set_item(*pair.value)
+
     @_changing
     def setdefault(self, key: Any, default: Any = None) -> Any:
         """As in Python."""
@@ -625,6 +653,10 @@ class View(Container):
         if self.part is not None:
             return [replace(item, value=self.part(item.value)) for item in self.owner.stored()]
         return contents.reversed_items(self.owner.members())
+
+    def version(self) -> list[object]:
+        """See `Compound`."""
+        return self.owner.version()
 
     def _new(self, items: Iterable[Item]) -> Any:
         return List(items)

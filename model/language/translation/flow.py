@@ -12,7 +12,7 @@ If both branches go on, each name in which they differ becomes a `choice`.
 import functools
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
-from types import FrameType
+from types import FrameType, FunctionType
 from typing import Any
 
 from model.language.data.base import write
@@ -233,7 +233,7 @@ def leave_function(result: Any) -> None:
     for scope in reading.scopes[function.scopes :]:
         if scope.form is Form.STAGED:
             scope.give_up()
-    leave(function.returns, None, result)
+    leave(function.returns, function.frame if isinstance(result, FunctionType) else None, result)  # it reads the names
 
 
 def end_function() -> Any:
@@ -245,7 +245,10 @@ def end_function() -> Any:
     if state is None:  # it always raises, which has been recorded
         state = State(function.path, {}, reading.disturbed)
     restore(State(function.path, state.values, state.disturbed))
-    result = defined_if(both(*function.demands), state.result)
+    is_defined = both(*function.demands)
+    result = defined_if(is_defined, state.result)
+    if result is state.result:  # None or a container, which cannot be undefined
+        demand(is_defined)
     if (site := current_site()) is not None:
         site.call.results = [result] if isinstance(result, Expr) else []
     return result

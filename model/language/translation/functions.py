@@ -4,6 +4,7 @@ import builtins
 import collections
 import functools
 import itertools
+import math
 import operator
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
@@ -23,7 +24,17 @@ from model.language.translation import items as contents
 from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
 from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, either, exists, for_all, named, negation
-from model.language.translation.containers import Container, Dict, List, Set, View, adopted, sorted_items
+from model.language.translation.containers import (
+    Container,
+    Dict,
+    FrozenSet,
+    List,
+    Set,
+    Tuple,
+    View,
+    adopted,
+    sorted_items,
+)
 from model.language.translation.flow import demand
 from model.language.translation.items import Item
 from model.language.translation.iteration import Generated, assume, each_item, items_of, unchanged
@@ -34,6 +45,7 @@ from model.language.translation.reading import refuse
 from model.language.translation.values import (
     UNSET,
     Either,
+    applied,
     choice,
     defined_if,
     definite,
@@ -43,6 +55,8 @@ from model.language.translation.values import (
     type_of,
     with_name,
 )
+from model.language.vocabulary.quantifiers import max_, min_
+from model.language.vocabulary.shares import Share
 
 
 def _needs_translation(value: Any) -> bool:
@@ -82,7 +96,13 @@ def any_of(values: Any) -> Condition:
         cases.append(exists(item.symbols, both(item.is_present, truth(item.value))))
         if cases[-1] is True:
             break
-    return either(*cases)
+    return _any_in_halves(cases)
+
+
+def _any_in_halves(cases: list[Condition]) -> Condition:
+    """This gives the expression of ``any_``, so that a spec keeps its digest when it becomes plain Python."""
+    half = len(cases) // 2
+    return either(_any_in_halves(cases[:half]), _any_in_halves(cases[half:])) if half else either(*cases)
 
 
 def sum_of(values: Any, /, start: Any = 0) -> Any:
@@ -92,7 +112,8 @@ def sum_of(values: Any, /, start: Any = 0) -> Any:
 
 
 def _length(values: Any, /) -> Any:
-    values = definite(values)
+    if isinstance(values, Either):
+        return applied(_length, values)
     if isinstance(values, Generated):
         raise TypeError("a generator has no len()")
     if isinstance(values, Handle) and not isinstance(values, ElementQueue | SetValue):
@@ -109,6 +130,9 @@ def extreme(*arguments: Any, is_greatest: bool, key: Any = None, default: Any = 
     if is_empty is True:
         return default
     is_fixed = len(arguments) > 1  # so its values may be of any kind that has an order, such as infinity
+    if key is None and is_fixed and all(type_of(argument) == INT for argument in arguments):
+        numbers = [with_name("max" if is_greatest else "min", argument) for argument in arguments]
+        return (max_ if is_greatest else min_)(*numbers)
     if key is None and (is_fixed or all(type_of(item.value) == INT for item in items)):
         best = _extreme_number(items, is_greatest=is_greatest)
     else:
@@ -159,9 +183,7 @@ def _next(values: Any, default: Any = UNSET, /) -> Any:
 
 
 def _iterator(source: Any, *follows: Any) -> Generated:
-    iterator = Generated(source, None, unchanged)
-    iterator.follows = follows or (source,)
-    return iterator
+    return Generated(source, None, unchanged, follows)
 
 
 def _sorted(values: Any, /, *, key: Any = None, reverse: Any = False) -> List:
@@ -171,7 +193,8 @@ def _sorted(values: Any, /, *, key: Any = None, reverse: Any = False) -> List:
 def _reversed(values: Any, /) -> Generated:
     if isinstance(values, Generated | Set):
         raise TypeError(f"{values!r} is not reversible")
-    return _iterator(View(values if isinstance(values, Container) else List(items_of(values)), is_reversed=True))
+    view = View(values if isinstance(values, Container) else List(items_of(values)), is_reversed=True)
+    return _iterator(view, view)
 
 
 def _enumerate(iterable: Any, start: Any = 0) -> Generated:
@@ -240,8 +263,8 @@ def _filter(function: Any, values: Any, /) -> Generated:
 
 
 def _tuple(values: Any = (), /) -> Any:
-    listed = List(items_of(values))
-    return tuple(listed.as_python()) if all(item.is_fixed for item in listed.stored()) else listed
+    listed = Tuple(items_of(values))
+    return listed.as_python() if all(item.is_fixed for item in listed.stored()) else listed
 
 
 def dictionary(source: Any = (), /, **keywords: Any) -> Dict:
@@ -272,6 +295,17 @@ def _integer(value: Any, /) -> Any:
     if type_of(value) not in (INT, BOOL):
         refuse(f"int() takes a number or a condition, not {value!r}")
     return as_number(value)
+
+
+def _rounded(value: Any, /, *, is_up: bool) -> Any:
+    """``math.ceil`` or ``math.floor``."""
+    value = definite(value)
+    if not isinstance(value, Share):
+        return _integer(value)
+    (ratio, *others) = value.ratios
+    if others or ratio.symbols or value.is_negated:
+        refuse("only a ratio of two integers can be rounded, as in math.ceil(need / size)")
+    return -binary(-ratio.amount, "floordiv", ratio.total) if is_up else binary(ratio.amount, "floordiv", ratio.total)
 
 
 def _is_instance(value: Any, classes: Any, /) -> Any:
@@ -308,6 +342,7 @@ _ON_THE_STATE: Final[dict[str, Callable[..., Any]]] = {
     "max": functools.partial(extreme, is_greatest=True),
     "min": functools.partial(extreme, is_greatest=False),
     "sum": sum_of,
+    "divmod": lambda left, right, /: (binary(left, "floordiv", right), binary(left, "mod", right)),
     "int": _integer,
     "bool": truth,
     "isinstance": _is_instance,
@@ -317,8 +352,8 @@ _ALWAYS: Final[dict[str, Callable[..., Any]]] = {
     "dict": dictionary,
     "enumerate": _enumerate,
     "filter": _filter,
-    "frozenset": lambda values=(): Set(items_of(values)),
-    "iter": _iterator,
+    "frozenset": lambda values=(): FrozenSet(items_of(values)),
+    "iter": lambda values, /: _iterator(values),
     "list": lambda values=(): List(items_of(values)),
     "map": _map,
     "next": _next,
@@ -337,6 +372,8 @@ def _replacements() -> dict[Any, Callable[..., Any]]:
         itertools.chain: _chain,
         itertools.combinations: _combinations,
         itertools.product: product,
+        math.ceil: _if_needed(math.ceil, functools.partial(_rounded, is_up=True)),
+        math.floor: _if_needed(math.floor, functools.partial(_rounded, is_up=False)),
         operator.is_: identical,
         operator.is_not: lambda left, right: negation(identical(left, right)),
         operator.is_none: is_none,

@@ -19,7 +19,7 @@ from typing import Any
 from model.language.python.errors import standing_at
 from model.language.python.origins import reading_in
 from model.language.terms.definitions import Definition, define, expressions_of
-from model.language.terms.expressions import Const, Expr, Let, Quantified, Read, Symbol, lift
+from model.language.terms.expressions import Const, Expr, Let, Op, Quantified, Read, Symbol, lift
 from model.language.terms.tracing import Recording, Stage, Update
 from model.language.terms.walking import children, in_scope, operands, walk
 from model.language.translation.conditions import (
@@ -169,7 +169,19 @@ def _unless(update: Update, other: Update) -> Update:
     symbols, is_hit, _ = _hit(other, update.indices)
     if symbols:
         raise _NeedsStages
+    if _excludes(update.condition, is_hit):
+        return update
     return replace(update, condition=lift(both(_as_condition(update.condition), negation(is_hit))))
+
+
+def _excludes(condition: Expr, is_hit: Condition) -> bool:
+    """Whether ``condition`` says that two elements differ, and ``is_hit`` that they are the same."""
+
+    def pairs(conjunction: Expr, sign: str) -> set[frozenset[int]]:
+        comparisons = (part for part in operands(conjunction, "&") if type(part) is Op and part.op == sign)
+        return {frozenset(map(id, comparison.args)) for comparison in comparisons}
+
+    return isinstance(is_hit, Expr) and not pairs(condition, "!=").isdisjoint(pairs(is_hit, "=="))
 
 
 def _as_condition(expr: Expr) -> Condition:

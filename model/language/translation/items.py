@@ -54,6 +54,9 @@ from model.language.translation.values import (
 ARBITRARY: Final = object()
 """The rank of the items of a set."""
 
+_MAX_IN_A_ROW = 16
+"""Up to so many options, ``in`` gives the expression of ``among``. With more, that would be too deep."""
+
 
 class Rank(NamedTuple):
     """One part of an item's position. The next part decides between items in which this one is equal."""
@@ -234,7 +237,10 @@ def _added(terms: list[Any]) -> Any:
 
 def contains(items: Sequence[Item], value: Any) -> Condition:
     """Return whether an item equals ``value``."""
-    return either(*(lookup(item, item.value, value, None)[0] for item in items))
+    matches = [lookup(item, item.value, value, None)[0] for item in items]
+    if 0 < len(matches) <= _MAX_IN_A_ROW:
+        return functools.reduce(either, matches)
+    return either(*matches)
 
 
 def lookup(item: Item, key: Any, wanted: Any, result: Any) -> tuple[Condition, Any]:
@@ -252,7 +258,7 @@ def lookup(item: Item, key: Any, wanted: Any, result: Any) -> tuple[Condition, A
             tests.append((part, given))
     others = {symbol.uid: new_symbol(symbol) for symbol in item.symbols if symbol.uid not in by}
     by |= others
-    is_match = both(renamed(item.is_present, by), *(equal(renamed(part, by), given) for part, given in tests))
+    is_match = both(renamed(item.is_present, by), *(equal(given, renamed(part, by)) for part, given in tests))
     symbols = tuple(others.values())
     is_found = exists(symbols, is_match)
     if item.is_present is True and len(item.symbols) == 1 and key is item.symbols[0] and sort_of(wanted) is type(key):

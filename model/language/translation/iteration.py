@@ -9,12 +9,13 @@ from model.language.data.queues import ElementQueue
 from model.language.data.sets import SetValue
 from model.language.terms.expressions import Expr, read_here
 from model.language.terms.indexing import bound_symbol
+from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
-from model.language.translation.conditions import Condition, both, named_in_loops
-from model.language.translation.items import Item, Rank, numbered, one_by_one
-from model.language.translation.reading import Form, Plan, Scope, current, refuse
-from model.language.translation.values import Compound, Either, definite
+from model.language.translation.conditions import Condition, both, named_in_loops, negation
+from model.language.translation.items import Item, Rank, concatenated, numbered, one_by_one
+from model.language.translation.reading import Form, Plan, Replan, Scope, current, refuse
+from model.language.translation.values import Compound, Either, definite, has_object, is_tuple
 
 MAX_VALUES = 1_000
 
@@ -28,22 +29,39 @@ class Generated(NoPythonValue):
 
     _hint = "; use a generator in sum, all, any, min, max, next, sorted, list or a for statement"
 
-    def __init__(self, source: Any, name: str | None, step: Callable[[Any], Any]) -> None:
+    def __init__(
+        self, source: Any, name: str | None, step: Callable[[Any], Any], follows: tuple[Any, ...] = ()
+    ) -> None:
         self.source, self.name, self.step = source, name, step
-        self.follows: tuple[Any, ...] = (source,)
+        self.follows: tuple[Any, ...] = follows or (source,)
         """What it iterates over, in the user's terms. For ``zip(a, b)``, ``source`` has the finished pairs."""
         self._is_used = False
+        self._scopes = tuple(current().scopes)
+        self._made_from = self._version() if follows else None
 
     def __repr__(self) -> str:
+        refuse_text("a generator")
         return "a generator"
+
+    def _version(self) -> list[object]:
+        """Return what must stay as it is between ``zip(a, b)`` and its use, since Python would read them only then."""
+        found: list[object] = []
+        for part in self.follows:
+            if isinstance(part, Compound):
+                found += part.version()
+            elif isinstance(part, Generated):
+                found += part._version() if part.step is unchanged else [current().effects]
+        return found
 
     def __bool__(self) -> bool:
         refuse("a generator is always true; write all(...) or any(...) around it")
 
     def begin(self) -> Iterator[Item]:
         """Return the items of its source."""
-        if self._is_used:
-            refuse("this generator has been used before, so it would be empty or incomplete; make it a list")
+        if self._is_used or any(scope not in self._scopes for scope in current().scopes):
+            refuse("this generator is used more than once, so it would be empty or incomplete; make it a list")
+        if self._made_from is not None and self._made_from != self._version():
+            refuse("what this iterator reads has changed since it was made; make it a list, or make it here")
         self._is_used = True
         return each_item(self.source, self.name)
 
@@ -67,6 +85,10 @@ class Generated(NoPythonValue):
                 passes_filters, result = self.apply(item)
             if result is False:
                 continue
+            values = result if isinstance(result, tuple) else tuple(inner.value for inner in result)
+            if item.symbols and has_object(values):
+                plan.form = Form.UNROLLED
+                raise Replan
             is_present = both(item.is_present, passes_filters)
             if isinstance(result, tuple):
                 yield replace(item, value=result[0], is_present=is_present)
@@ -106,10 +128,23 @@ def items_of(source: Any, name: str | None = None) -> list[Item]:
     return list(each_item(source, name))
 
 
+def _are_both_collections(mixture: Either) -> bool:
+    """As in ``victims or ()``. A generator is none, because its code would have to run in only some states."""
+    return all(
+        _are_both_collections(part)
+        if isinstance(part, Either)
+        else isinstance(part, Compound | SetValue | ElementQueue) or is_tuple(part) or is_sort(part)
+        for part in (mixture.first, mixture.second)
+    )
+
+
 def each_item(source: Any, name: str | None = None) -> Iterator[Item]:
     """Like `items_of`, but the code of a generator runs only as far as the caller goes."""
-    if isinstance(source, Either):
-        source = definite(source)
+    if isinstance(source, Either) and _are_both_collections(source):
+        first = [item.where(source.condition) for item in items_of(source.first, name)]
+        second = [item.where(negation(source.condition)) for item in items_of(source.second, name)]
+        return iter(concatenated(first, second))
+    source = definite(source)
     if isinstance(source, Generated):
         return (item for item in source.items() if item.is_present is not False)
     if isinstance(source, Compound):

@@ -16,22 +16,26 @@ from model.language.data.sets import SetValue
 from model.language.python.origins import STAGE, reading_in
 from model.language.terms.expressions import Expr, Op, lift, read_here
 from model.language.terms.sorts import is_sort
-from model.language.terms.types import EnumType
+from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Scalar, Table, VariableBase
 from model.language.translation import items
 from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
 from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, negation
-from model.language.translation.containers import Container, Dict, List, Set, adopted
+from model.language.translation.containers import Container, Dict, FrozenSet, List, Set, Tuple, adopted
 from model.language.translation.flow import demand
 from model.language.translation.iteration import Generated, items_of
+from model.language.translation.ranges import divided
 from model.language.translation.reading import current, refuse
 from model.language.translation.values import (
+    PYTHONS_CONTAINERS,
     UNSET,
     Either,
     Unknown,
+    applied,
     defined_if,
     definite,
+    has_object,
     is_tuple,
     note_encoding,
     sort_of,
@@ -47,7 +51,6 @@ _IN_PLACE: Final[dict[tuple[type, str], Callable[[Any, Any], None]]] = {
     (Set, "and"): Set.intersection_update,
     (Set, "sub"): Set.difference_update,
 }
-_PYTHONS_CONTAINERS: Final = (list, dict, set, collections.deque)
 _CHANGING: Final = frozenset(
     [
         "add",
@@ -130,9 +133,14 @@ def _unequal(is_equal: Any) -> Condition:
 
 
 def _contains(container: Any, wanted: Any) -> Any:
-    container = definite(container)
+    if isinstance(container, Either):
+        return applied(lambda one: _contains(one, wanted), container)
+    if isinstance(container, str):
+        return applied(container.__contains__, wanted)
     if isinstance(container, Container):
         return container.has(wanted)
+    if owner_of(type(container)).is_spec and isinstance(getattr(type(container), "__contains__", None), FunctionType):
+        return truth(translated(type(container).__contains__)(container, wanted))
     if isinstance(container, SetValue | ElementQueue):
         if wanted is None:
             return False
@@ -165,6 +173,10 @@ def binary(left: Any, name: str, right: Any) -> Any:
     if name == "truediv" and is_symbolic((left, right)) and type_of(left) and type_of(right):
         total = as_number(right)
         return share(as_number(left), defined_if(_unequal(equal(total, 0)), total))
+    if name in ("floordiv", "mod") and isinstance(right, Expr) and type_of(left):
+        return divided(as_number(left), getattr(operator, name), as_number(right))
+    if name == "xor" and type_of(left) == type_of(right) == BOOL:
+        return _unequal(equal(left, right))
     if name in _ARITHMETIC and (isinstance(left, Expr) or isinstance(right, Expr)):
         left, right = as_number(left), as_number(right)
     return getattr(operator, f"__{name}__")(left, right)
@@ -172,13 +184,15 @@ def binary(left: Any, name: str, right: Any) -> Any:
 
 def _of_containers(left: Any, name: str, right: Any) -> Any:
     kinds = {part.kind if isinstance(part, Container) else type(part) for part in (left, right)}
+    sequence = Tuple if tuple in kinds else List
     if name == "add" and kinds <= {list, tuple}:
-        return List(items.concatenated(items_of(left), items_of(right)))
+        return sequence(items.concatenated(items_of(left), items_of(right)))
     if name == "mul" and not (isinstance(left, Container) and isinstance(right, Container)):
         repeated, count = (left, right) if isinstance(left, Container) else (right, left)
-        return List(functools.reduce(items.concatenated, (items_of(repeated) for _ in range(count)), []))
+        return sequence(functools.reduce(items.concatenated, (items_of(repeated) for _ in range(count)), []))
     if name in _OF_SETS and all(issubclass(kind, set | frozenset | SetValue) for kind in kinds):
-        return getattr(Set(items_of(left)), _OF_SETS[name])(right)
+        kind = FrozenSet if isinstance(left, FrozenSet | frozenset) else Set
+        return getattr(kind(items_of(left)), _OF_SETS[name])(right)
     return refuse(f"this operator cannot be translated for {left!r} and {right!r}; use a comprehension")
 
 
@@ -189,9 +203,9 @@ def in_place(left: Any, name: str, right: Any) -> Any:
         return left
     if isinstance(left, SetValue) and isinstance(left, Handle):
         refuse(f"{left._name} is changed by add(), discard(), assign() and clear()")
-    if isinstance(left, Container):
+    if isinstance(left, Container) and not isinstance(left, Tuple | FrozenSet):
         refuse(f"this operator cannot change {left!r}; assign a new one")
-    if _is_pythons_container(left):
+    if is_pythons_container(left):
         check_is_certain()
         return getattr(operator, f"__i{name}__")(left, right.as_python() if isinstance(right, Container) else right)
     return binary(left, name, right)
@@ -209,6 +223,14 @@ def unpacked(whole: Any, count: int) -> tuple[Any, ...]:
     return tuple(whole)
 
 
+def unpacked_around(whole: Any, before: int, after: int) -> tuple[Any, ...]:
+    """Like `unpacked`, for targets with a star, which has ``before`` others before it and ``after`` after it."""
+    listed = List(items_of(whole))
+    demand(ordered("<=", before + after, items.length(listed.stored())))
+    rest = listed.get_item(slice(before or None, -after or None))
+    return *map(listed.get_item, range(before)), rest, *map(listed.get_item, range(-after, 0))
+
+
 def flattened(whole: Any, shape: tuple[Any, ...] | None) -> list[Any]:
     """Return the values for a comprehension's targets. For ``i, (j, n)``, ``shape`` is ``(None, (None, None))``."""
     if shape is None:
@@ -222,9 +244,8 @@ def flattened(whole: Any, shape: tuple[Any, ...] | None) -> list[Any]:
 
 def item(owner: Any, index: Any) -> Any:
     """Return ``owner[index]``."""
-    if isinstance(owner, Either) and owner.second is not None:
-        return owner.apply(lambda one: item(one, index))
-    owner = definite(owner)
+    if isinstance(owner, Either):
+        return applied(lambda one: item(one, index), owner)
     if isinstance(owner, Container):
         note_encoding(owner)
         return owner.get_item(index)
@@ -243,13 +264,26 @@ def item(owner: Any, index: Any) -> Any:
     return found
 
 
-def _is_pythons_container(owner: object) -> bool:
-    return issubclass(type(owner), _PYTHONS_CONTAINERS)
+def is_pythons_container(owner: object) -> bool:
+    """Return whether ``owner`` is a real list or the like, as a library or the code around the body makes them."""
+    return issubclass(type(owner), PYTHONS_CONTAINERS)
+
+
+def changes_pythons_object(function: Any) -> bool:
+    """Return whether ``function`` is one of Python's own that change an object."""
+    if is_pythons_container(getattr(function, "__self__", None)):
+        return function.__name__ in _CHANGING or function.__name__ in ("__setitem__", "__delitem__")
+    return function is setattr or function is delattr
+
+
+def is_certain() -> bool:
+    """Return whether Python would run the present code exactly once, whatever the state is."""
+    return not (current().scopes or current().recording.conditions)
 
 
 def check_is_certain() -> None:
     """Call this before a change to a Python object, which would happen once and whatever the state is."""
-    if current().scopes or current().recording.conditions:
+    if not is_certain():
         refuse(
             "this changes a Python object in only some states, or once for each element; keep the value in a "
             "variable of the machine, or in a name, list, set or dictionary that the action itself makes. "
@@ -305,11 +339,11 @@ class Target:
             owner[index] = getattr(operator, f"i{new.operator}")(owner[index], new.amount)
         else:
             new = new.result() if isinstance(new, _Old) else new
-            if isinstance(owner, List | Dict):
+            if type(owner) in (List, Dict):
                 owner.set_item(index, new)
             elif owner_of(type(owner)) is Owner.MODEL:
                 owner[index] = definite(new)
-            elif owner_of(type(owner)).is_spec and not _is_pythons_container(owner):
+            elif owner_of(type(owner)).is_spec and not is_pythons_container(owner):
                 translated(type(owner).__setitem__)(owner, index, new)
             else:
                 check_is_certain()
@@ -317,7 +351,7 @@ class Target:
         current().note_effects()
 
     def __delitem__(self, index: Any) -> None:
-        if isinstance(self.__owner, List | Dict):
+        if type(self.__owner) in (List, Dict):
             self.__owner.delete_item(index)
         else:
             check_is_certain()
@@ -363,6 +397,8 @@ def owner_for(owner: Any, name: str) -> Any:
     owner = checked(owner)
     if name in ("next", "now"):
         return variable_of(owner)
+    if isinstance(owner, Either) and has_object(owner) and not isinstance(owner.first, Container):
+        return _with(name, applied(lambda one: value(getattr(owner_for(one, name), name)), owner))
     owner = definite(owner)
     if isinstance(owner, Container):
         return _with(name, getattr(owner, name) if hasattr(owner.kind, name) else getattr(owner.kind(), name))
@@ -379,9 +415,7 @@ def owner_for(owner: Any, name: str) -> Any:
         and translated(attribute.fget) is not attribute.fget
     ):
         return _with(name, translated(attribute.fget)(owner))
-    if _is_pythons_container(owner) and name in _CHANGING:
-        check_is_certain()
-    elif (type(owner), name) in ((dict, "get"), (dict, "copy"), (list, "copy"), (set, "copy")) or (
+    if (type(owner), name) in ((dict, "get"), (dict, "copy"), (list, "copy"), (set, "copy")) or (
         type(owner) in (list, tuple) and name in ("index", "count")
     ):
         return owner_for(adopted(owner), name)

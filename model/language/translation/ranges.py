@@ -1,17 +1,20 @@
-"""``range(need[j])``: a range whose ends depend on the state. It has an item for each value that it may have."""
+"""``range(need[j])`` and ``free // need[j]``, which the core lacks. They have a case for each possible value."""
 
 import itertools
 import operator
+from collections.abc import Callable
 from typing import Any
 
 from model.language.terms.expressions import Const, Expr, Ite, Let, Lookup, Op, Quantified, Read
+from model.language.terms.partial import Partial
 from model.language.terms.variables import Table, VariableBase
 from model.language.translation.comparisons import as_number, is_symbolic, ordered
+from model.language.translation.conditions import either, named
 from model.language.translation.containers import List
 from model.language.translation.flow import demand
-from model.language.translation.items import Item, Rank
+from model.language.translation.items import Item, Rank, one_of
 from model.language.translation.reading import current, refuse
-from model.language.translation.values import definite
+from model.language.translation.values import defined_if, definite
 
 _MAX_LENGTH = 64
 """Each value is one more copy of the loop's statements."""
@@ -19,6 +22,10 @@ _OPERATORS = {"+": operator.add, "-": operator.sub, "*": operator.mul, "//": ope
 _UNBOUNDED = (
     "this range depends on the state, and has no small bound that its declarations show; loop up to the greatest "
     "possible value, and leave early, as in 'for i in range(MOST): if i >= count: break'"
+)
+_ANY_DIVISOR = (
+    "this divisor depends on the state, and its declarations do not show that it has only a few values; "
+    "multiply instead, as in 'count * size[j] <= free'"
 )
 
 
@@ -29,11 +36,39 @@ def range_of(*ends: Any) -> List:
         refuse("a range that depends on the state must have the step 1 or -1")
     starts_at_zero = type(start) is int and start == 0
     length = start - stop if step == -1 else stop if starts_at_zero else stop - start
-    _, most = _bounds(length)
-    if most > _MAX_LENGTH:
+    bounds = _bounds_if_known(length)
+    if bounds is None or bounds[1] > _MAX_LENGTH:
         refuse(_UNBOUNDED)
+    _, most = bounds
     demand(ordered("<=", length, most))  # a variable may leave its range in the middle of a step
     return List(Item(start + step * turn, (Rank(turn),), ordered("<", turn, length)) for turn in range(most))
+
+
+def divided(dividend: Any, operation: Callable[[Any, int], Any], divisor: Expr) -> Any:
+    """Return ``dividend // divisor`` or ``dividend % divisor``."""
+    bounds = _bounds_if_known(divisor)
+    if bounds is None or bounds[1] - bounds[0] > _MAX_LENGTH:
+        refuse(_ANY_DIVISOR)
+    dividend, divisor = named("dividend", dividend), named("divisor", divisor)
+
+    def result_for(value: int) -> Any:
+        if value > 0:
+            return operation(dividend, value)
+        return operation(-dividend, -value) if operation is operator.floordiv else -operation(-dividend, -value)
+
+    cases = [(divisor == value, result_for(value)) for value in range(bounds[0], bounds[1] + 1) if value != 0]
+    return defined_if(either(*(is_it for is_it, _ in cases)), one_of(cases) if cases else 0)
+
+
+class _Unbounded(Exception):
+    """The declarations do not bound an expression."""
+
+
+def _bounds_if_known(expr: Expr) -> tuple[int, int] | None:
+    try:
+        return _bounds(expr)
+    except _Unbounded:
+        return None
 
 
 def _bounds(expr: Expr) -> tuple[int, int]:
@@ -45,6 +80,8 @@ def _bounds(expr: Expr) -> tuple[int, int]:
             return int(raw), int(raw)
         case Read(variable=owner) | Lookup(table=owner):
             return _declared_bounds(owner)
+        case Partial(then=then):
+            return _bounds(then)
         case Let(definition=definition):
             return _bounds(definition.body)
         case Ite(condition=Op(op="<", args=(left, right)), then=then, otherwise=otherwise) if (
@@ -65,7 +102,7 @@ def _bounds(expr: Expr) -> tuple[int, int]:
             for symbol in symbols:
                 values = [value * len(machine.values(symbol.domain)) for value in values]
         case _:
-            refuse(_UNBOUNDED)
+            raise _Unbounded
     return min(values), max(values)
 
 
@@ -74,5 +111,5 @@ def _declared_bounds(owner: VariableBase | Table[Any]) -> tuple[int, int]:
         values = list(map(int, owner.values.values()))
         return min(values), max(values)
     if owner.is_local or not isinstance(owner.domain, range):
-        refuse(_UNBOUNDED)
+        raise _Unbounded
     return owner.domain[0], owner.domain[-1]

@@ -1,11 +1,12 @@
 """The names that translated code calls. `syntax` writes those calls."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from model.language.data.queues import ElementQueue
 from model.language.translation.calls import argument, arguments, callee, keywords, result, spread, statement
-from model.language.translation.comparisons import truth
+from model.language.translation.comparisons import equal, truth
 from model.language.translation.conditions import Condition, negation
 from model.language.translation.containers import Dict, List, Set
 from model.language.translation.flow import (
@@ -23,6 +24,7 @@ from model.language.translation.flow import (
     tested,
 )
 from model.language.translation.items import Item, concatenated, numbered
+from model.language.translation.items import length as length_of
 from model.language.translation.iteration import Generated, assume, items_of
 from model.language.translation.loops import end_closed_loop, end_loop, end_passes, leave_loop, leave_pass, passes
 from model.language.translation.operators import (
@@ -35,11 +37,12 @@ from model.language.translation.operators import (
     owner_for,
     unary,
     unpacked,
+    unpacked_around,
     value,
     variable_of,
 )
 from model.language.translation.reading import current, refuse
-from model.language.translation.values import Compound, Element, is_tuple, note_encoding, with_name
+from model.language.translation.values import Compound, Either, Element, note_encoding, with_name
 from model.language.translation.words import condition_of
 
 __all__ = [
@@ -91,6 +94,7 @@ __all__ = [
     "truth",
     "unary",
     "unpacked",
+    "unpacked_around",
     "value",
     "variable_of",
 ]
@@ -115,11 +119,15 @@ def is_false(operand: Any) -> Condition:
     return negation(truth(operand))
 
 
-def is_sequence(subject: Any, length: int) -> bool:
+def is_sequence(subject: Any, length: int) -> Any:
     """Return whether ``subject`` matches a pattern of ``length`` items."""
-    if not is_tuple(subject):
-        refuse("a pattern with several items takes a tuple; test the length of a list with if")
-    return len(subject) == length
+    if isinstance(subject, Either):
+        return subject.apply(lambda one: is_sequence(one, length))
+    if isinstance(subject, List):
+        return equal(length_of(subject.stored()), length)
+    if isinstance(subject, ElementQueue):
+        refuse("a pattern with several items takes a tuple or a list; write list(...)")
+    return isinstance(subject, Sequence) and not isinstance(subject, str | bytes) and len(subject) == length
 
 
 def assigned(name: str, new: Any) -> Any:

@@ -58,6 +58,7 @@ _REFUSED: Final[dict[type[ast.AST], str]] = {
 _YIELD: Final = "'yield' cannot be translated; return a list or a generator expression"
 _PATTERN: Final = "this pattern cannot be translated; use values, None, '|', tuples, names and '_', or an if statement"
 _WALRUS: Final = "a name that ':=' sets inside a comprehension cannot be used outside it; use a for statement"
+_PRECEDENCE: Final = "Python applies & and | before comparisons; use 'and' and 'or', or parentheses: (a > b) & (c > d)"
 _SCOPES: Final = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda, ast.ClassDef)
 _YIELDS: Final = (ast.Yield, ast.YieldFrom)
 _COMPREHENSIONS: Final = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
@@ -324,13 +325,16 @@ class _Rewriter(ast.NodeTransformer):
             return [ast.Assign([target], _call("assigned", target.id, value))]
         if not isinstance(target, ast.Tuple | ast.List):
             return [ast.Assign([self.visit(target)], value)]
-        if any(isinstance(part, ast.Starred) for part in target.elts):
-            return [ast.Assign([self.generic_visit(target)], _call("spread", value))]  # type: ignore[list-item]
         names = [self._temporary() for _ in target.elts]
         parts = ast.Tuple([ast.Name(name, ast.Store()) for name in names], ast.Store())
-        statements: list[ast.stmt] = [ast.Assign([parts], _call("unpacked", value, len(names)))]
+        star = next((n for n, part in enumerate(target.elts) if isinstance(part, ast.Starred)), None)
+        if star is None:
+            values = _call("unpacked", value, len(names))
+        else:
+            values = _call("unpacked_around", value, star, len(names) - star - 1)
+        statements: list[ast.stmt] = [ast.Assign([parts], values)]
         for part, name in zip(target.elts, names, strict=True):
-            statements += self._assignment(part, ast.Name(name))
+            statements += self._assignment(part.value if isinstance(part, ast.Starred) else part, ast.Name(name))
         return statements
 
     def visit_AugAssign(self, node: ast.AugAssign) -> ast.AST | list[ast.stmt]:
@@ -402,6 +406,9 @@ class _Rewriter(ast.NodeTransformer):
         return _call("binary", self.visit(node.left), _OPERATORS[type(node.op)], self.visit(node.right))
 
     def visit_Compare(self, node: ast.Compare) -> ast.AST:
+        middle = (getattr(operand, "op", None) for operand in node.comparators[:-1])
+        if any(isinstance(sign, ast.BitAnd | ast.BitOr) for sign in middle):
+            return _call("refuse", _PRECEDENCE)
         left, tests = self.visit(node.left), []
         for sign, comparator in zip(node.ops, node.comparators, strict=True):
             right, name = self.visit(comparator), self._temporary()

@@ -4,17 +4,22 @@ Numbers, booleans and members of an enum become an ``ite``. Elements and None be
 item by item. Any other pair is kept as an `Either`, which can be tested and compared.
 """
 
+import collections
 import enum
+import functools
 import math
 from collections.abc import Callable, Hashable, Iterator, Mapping
+from types import SimpleNamespace
 from typing import Any, Final, NoReturn
 
+from gangproof.runtime.owners import owner_of
 from model.language.python.errors import SpecError, where
 from model.language.python.origins import current_site
 from model.language.terms.expressions import Const, Expr, Quantified, Symbol, ite, lift
 from model.language.terms.indexing import ComputedElement, bound_symbol
 from model.language.terms.open_values import Open
 from model.language.terms.partial import Partial
+from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import Sort
 from model.language.terms.types import BOOL, INT, EnumType, Type
@@ -62,6 +67,7 @@ class Either(NoPythonValue):
         self.condition, self.first, self.second = condition, first, second
 
     def __repr__(self) -> str:
+        refuse_text("this value")
         return f"({self.first!r} or {self.second!r}, depending on the state)"
 
     def apply(self, function: Callable[[Any], Any]) -> Any:
@@ -76,6 +82,10 @@ class Compound(NoPythonValue):
 
     def parts(self) -> Iterator[Any]:
         """Yield the values and conditions that it is made of."""
+        raise NotImplementedError
+
+    def version(self) -> list[object]:
+        """Return objects of which one is replaced at each change."""
         raise NotImplementedError
 
     def renamed(self, by: Mapping[int, Symbol]) -> Any:
@@ -102,6 +112,7 @@ UNSET: Final = object()
 """The value of a name that has not been assigned."""
 
 
+PYTHONS_CONTAINERS: Final = (list, dict, set, collections.deque)
 _INFINITIES: Final = {math.inf: math.inf, -math.inf: -math.inf}
 """One object for each. A search for the least cost often starts with one of them."""
 
@@ -207,6 +218,8 @@ def _is_one_ratio(value: object) -> bool:
 
 
 def _choice_of_conditions(condition: Expr, first: Condition, second: Condition) -> Condition:
+    if second is condition and first is True:  # as in `fits and True`
+        return condition
     if first is True or first is condition:
         return either(condition, second)
     if second is False or second is condition:
@@ -263,6 +276,15 @@ def definite(value: Any) -> Any:
     return defined_if(value.condition, definite(value.first))
 
 
+def applied(function: Callable[[Any], Any], value: Any) -> Any:
+    """Return ``function`` of whichever value ``value`` has. Where that is None, the result is undefined."""
+    if not isinstance(value, Either):
+        return function(value)
+    if value.second is None:
+        return defined_if(value.condition, applied(function, value.first))
+    return value.apply(functools.partial(applied, function))
+
+
 def _refuse_mixture(value: Either) -> NoReturn:
     raise SpecError(
         f"this value is {value!r}, so it can only be tested and compared; "
@@ -298,6 +320,20 @@ def expressions_in(value: Any) -> Iterator[Expr]:
         parts = value
     for part in parts:
         yield from expressions_in(part)
+
+
+def has_object(value: Any) -> bool:
+    """Return whether ``value`` holds an object that may change or hide symbols, so that each element needs its own."""
+    if isinstance(value, Either):
+        return has_object(value.first) or has_object(value.second)
+    if isinstance(value, Compound):
+        return any(map(has_object, value.parts()))
+    if is_tuple(value):
+        return any(map(has_object, value))
+    kind = type(value)
+    if issubclass(kind, NoPythonValue | enum.Enum):
+        return False
+    return kind is SimpleNamespace or issubclass(kind, PYTHONS_CONTAINERS) or owner_of(kind).is_spec
 
 
 def depends_on(value: Any, symbols: Symbols) -> bool:

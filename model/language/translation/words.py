@@ -22,7 +22,8 @@ from model.language.translation.items import declaration_of
 from model.language.translation.iteration import Generated, for_item, items_of
 from model.language.translation.reading import Form, current, refuse
 from model.language.translation.values import definite
-from model.language.vocabulary.quantifiers import all_, any_, count_, max_, min_, sum_
+from model.language.vocabulary.quantifiers import Cases, all_, any_, count_, max_, min_, sum_
+from model.language.vocabulary.shares import Share, dominant
 from model.language.vocabulary.statements import choose, require, when
 
 
@@ -118,10 +119,18 @@ def _quantifier(word: Callable[..., Any], check: Any, function: Callable[..., An
     return lift(function(List(replace(i, value=check(definite(i.value), name)) for i in items_of(arguments[0]))))
 
 
+def _dominant(shares: Any) -> Share:
+    items = items_of(shares)
+    if any(item.is_present is not True for item in items):
+        refuse("dominant() takes no filter; use a share of 0 instead, as in share(held[r] if counts[r] else 0, ...)")
+    return dominant(Cases((item.symbols, definite(item.value)) for item in items))
+
+
 REPLACEMENTS: Final[dict[Any, Callable[..., Any]]] = {
     require: _require,
     when: _when,
     then: _then,
+    dominant: _dominant,
     in_order: _in_order,
     choose: functools.partial(_choice, choose),
     choose_subset: functools.partial(_choice, choose_subset),

@@ -164,7 +164,7 @@ def test_a_users_mistake_is_one_message_and_exit_2(
 
 def test_a_mistake_in_a_users_spec_names_its_line(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     spec = tmp_path / "broken.py"
-    spec.write_text(TOY.replace("require(~running[j],", "require(~running[j] and"))
+    spec.write_text(TOY.replace("require(~running[j],", "require(runing[j] and"))
     assert run(["check", f"{spec}:toy"]) == 2
     line = next(i for i, text in enumerate(spec.read_text().splitlines(), 1) if " and" in text)
     assert f"broken.py:{line}" in capsys.readouterr().err

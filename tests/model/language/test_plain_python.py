@@ -49,6 +49,31 @@ WITHOUT_A_SEQUENCE = {
     """,
     "texts": "verdict = 'fits' if free > 1 else 'waits'\nif verdict == 'fits':\n    held[a] = 5",
     "the value of a member": "free.next = phase[a].value if phase[a].name != 'NEW' else 0",
+    "tuples are values": """
+        busy = tuple(j for j in Job if held[j])
+        kept = frozenset(busy)
+        more, others = busy, kept
+        more += (a,)
+        others |= {a}
+        free.next = len(busy) + 10 * len(kept) + 100 * len(more) + 1000 * len(others)
+    """,
+    "a part of a text": "verdict = 'fits' if free else 'waits'\nif verdict in 'it fits':\n    held[a] = 5",
+    "a closure": """
+        def make():
+            k = 1
+            read = lambda: k
+            if free:
+                return read
+            k = 2
+            return read
+        held[a] = make()()
+    """,
+    "division": """
+        import math
+        held[a], free.next = divmod(free - 2, need[a] - 3)
+        steps[a] += math.ceil((held[a] - 1) / need[a]) + (held[a] - 5) // 2 + 10 * ((free - 7) % 3)
+    """,
+    "exclusive or": "if (held[a] > 0) ^ (free > 1):\n    held[a] = 7",
     "a product": "import itertools\nfor j, n in itertools.product(Job, Node):\n    if held[j]:\n        pods[j, n] = 0",
 }
 WITH_A_SEQUENCE = {
@@ -157,6 +182,22 @@ WITH_A_SEQUENCE = {
         holder.next = min(Offer(held[j], j) for j in Job).job
     """,
     "a key that is a method": "left = {j: held[j] for j in Job}\nholder.next = max(left, key=left.get)",
+    "a list or a tuple": "for j in [k for k in Job if held[k]] or (a,):\n    free.next += need[j]",
+    "objects": """
+        import types
+        offers = [types.SimpleNamespace(job=j, score=held[j]) for j in Job if held[j]]
+        if offers:
+            holder.next = max(offers, key=lambda offer: offer.score).job
+    """,
+    "a star": "head, *rest, last = [a, *(j for j in Job if held[j]), a]\nheld[head] = len(rest) + need[last]",
+    "a pattern for a pair or None": """
+        match next(((j, held[j]) for j in Job if held[j]), None):
+            case j, n:
+                held[j] = n + 1
+            case None:
+                free.next = 9
+    """,
+    "update": "left = {j: held[j] for j in Job}\nleft.update({a: 7})\nfree.next = sum(left.values())",
     "a guard in a sequence": "for j in Job:\n    free.next -= held[j]\n    require(free >= -1)",
 }
 REFUSED = {
@@ -178,6 +219,24 @@ REFUSED = {
     """,
     "a value of two types": "amount = 1 if free else 'none'\nheld[a] = amount  # here",
     "a library that changes a list": "import heapq\nline = [3]\nif free:\n    heapq.heappush(line, 1)  # here",
+    "an iterator for all passes": "weights = iter([1, 2, 3])\nfor j in Job:\n    held[j] = next(weights)  # here",
+    "an iterator that is used after a write": """
+        numbered = enumerate(held[j] for j in Job)
+        held[a] = 9
+        free.next = sum(n for _, n in numbered)  # here
+    """,
+    "a library that takes a generator": "import math\nrequire(math.prod(held[j] for j in Job))  # here",
+    "a text of the state": "verdict = 'fits' if free else 'waits'\nrequire(f'{verdict}' == 'fits')  # here",
+    "a number that is False": "require((free and held[a] > 0) is False)  # here",
+    "a class pattern": "match held[a]:\n    case int():  # here\n        free.next = 9",
+    "setattr": "import types\nplan = types.SimpleNamespace(n=0)\nif free:\n    setattr(plan, 'n', 1)  # here",
+    "a real list": "words = 'a b'.split()\npush = words.append\nif free:\n    push('c')  # here",
+    "an object for each element": """
+        import types
+        plans = {j: types.SimpleNamespace(n=0) for j in Job}
+        plans[a].n = 5  # here
+    """,
+    "& inside a chain of comparisons": "require(free > 0 & 2 > free)  # here",
     "a generator that is used twice": """
         busy = (j for j in Job if held[j])
         require(any(busy))
@@ -219,6 +278,8 @@ def test_what_cannot_be_translated_is_an_error_in_its_line(body):
         "held[a] = min(need[j] for j in Job if free < 3)",
         "held[a] = (4, 5, 6)[free]",
         "held[a] = {0: 1, 1: 1, 2: 2}[free]",
+        "assert (holder is None) == (free < 3)",
+        "held[a] = 6 // (0 if free == 3 else need[a])",
         "if free < 3:\n    amount = 1\nheld[a] = amount",
         "for j in Job:\n    held[j] = free\n    assert held[a] < 3",
     ],
@@ -236,10 +297,37 @@ def test_a_step_in_which_python_would_raise_is_not_well_defined(body):
     assert not is_well_defined(3)
 
 
-def test_a_simultaneous_loop_beside_plain_python_is_a_slip():
-    loop = "for j in Job:\n    held[j] = held[a] + 1"
+@pytest.mark.parametrize(
+    "body",
+    [
+        "for j in Job:\n    held[j] = held[a] + 1",
+        "for j in Job:\n    held[j] = free\n    free.next += 1",
+        "def count(job=None):\n    return 0 if job is None else 1\nheld[a] = count(holder)",
+        "def take():\n    free.next += 1\n    return 1\nfree.next += take()",
+    ],
+)
+def test_what_the_core_reads_otherwise_than_python_is_a_slip(body):
+    program = Program(body)
+    assert disagreement(program) is not None
+    assert len(machine_of(program).warnings) == 1
+
+
+def test_a_simultaneous_loop_in_core_words_is_a_slip_only_beside_plain_python():
+    loop = "for j in Job:\n    with when(held[a] > 0):\n        held[j] = 0"
     assert not machine_of(Program(loop)).warnings
     assert len(machine_of(Program(loop, claim="free > 0 or not free")).warnings) == 1
+
+
+@pytest.mark.parametrize("test", ["~(free > 0) and held[a]", "mode == Phase.RUNS"])
+def test_a_test_of_the_state_is_no_dead_code(test):
+    program = Program(f"if {test}:\n    held[a] = 1", helpers="mode = m.scalar('mode', Phase, init=Phase.NEW)")
+    assert not machine_of(program).warnings
+
+
+def test_an_assert_counts_in_a_helper_of_a_property_whatever_that_returns():
+    helpers = "def busy():\n    assert free < 3\n    return [j for j in Job if held[j]]"
+    machine = machine_of(Program("pass", helpers, claim="len(busy()) < 3"))
+    assert "claim_is_well_defined" in [claim.name for claim in machine.properties]
 
 
 def test_a_condition_that_nothing_reads_is_a_slip():

@@ -220,7 +220,7 @@ def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
         ("a, b = x[j], ~done; a, b = b, a; require(a)", 1),
         ("a = x[j]; require(a < 3); a, b = divmod(5, 2)", 1),
         ("require(x[j] < (3 if hasattr(x[j], 'next') else 2))", 1),
-        ("assert holder is not None", 0),
+        ("assert holder is not None", 1),
         ("kept and x", 0),
         ("require(x[j] < limits_by_name.setdefault('small', 2))", 1),
         ("print(j, f'{x[j]}')", 0),
