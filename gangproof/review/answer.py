@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question, Result, Verdict
@@ -32,13 +32,11 @@ from gangproof.review.fixes.report import describe, fix_lines
 from gangproof.review.loops import loops_clause
 from gangproof.review.problems import Problem, is_drawn, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
+from gangproof.review.record import ReviewRecord
 from gangproof.review.summary import cluster_in_words, headline, placement_summary
 from gangproof.runtime.english import counted, plural
 from reference.cluster import Cluster
 from reference.errors import one_line, series
-
-if TYPE_CHECKING:
-    from gangproof.review.result import Reviewed
 
 _MAX_LINES: Final = 45
 """The command adds the release and the name of the page."""
@@ -49,7 +47,7 @@ _SEARCH_FOR_FIXES: Final = Hint(
 )
 
 
-def review_document(result: Reviewed, *, verbose: bool = False, with_fixes: bool = False) -> Iterator[Block]:
+def review_document(result: ReviewRecord, *, verbose: bool = False, with_fixes: bool = False) -> Iterator[Block]:
     """For two inputs, yield only the differences, unless there are fixes or more is wanted."""
     review, changes = result.review, result.changes
     if changes:
@@ -98,7 +96,7 @@ def _whole(review: Review) -> Iterator[Block]:
     yield from details(review)
 
 
-def _fitted(result: Reviewed) -> Iterator[Block]:
+def _fitted(result: ReviewRecord) -> Iterator[Block]:
     """Yield as many problems as fit one screen."""
     review, found = result.review, problems_of(result.review)
     sizes = [(count, _MAX_NOTES) for count in range(_MAX_PROBLEMS, 2, -1)] + [(3, 1), (2, 1), (1, 1)]

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.placements.compare.contenders import rows_of
-from gangproof.placements.compare.result import Compared
+from gangproof.placements.compare.record import Compared
 from gangproof.placements.compare.running import compare_rows, with_settings_tried
 from gangproof.placements.compare.study_plan import LEAST_RUNS, SETTINGS_SHARE
 from gangproof.placements.compare.tie_outcomes import BRIEF

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.placements.compare.answer.gap import gap_json
 from gangproof.placements.compare.helpful_setting import SettingTrials
+from gangproof.placements.compare.record import ComparisonRecord
 from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stranded
 from gangproof.placements.json import (
     PLACEMENT,
@@ -21,9 +22,6 @@ from gangproof.placements.wording.placement import VALIDATION_KEY
 from solver_placement.comparison.regrets import Regret
 from solver_placement.comparison.results import PolicyResult
 
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import ComparisonReport
-
 
 class _Policy(NamedTuple):
     """The parts of a report that concern one policy."""
@@ -35,7 +33,7 @@ class _Policy(NamedTuple):
     stranded: Stranded | None
 
 
-def _policies(report: ComparisonReport) -> list[_Policy]:
+def _policies(report: ComparisonRecord) -> list[_Policy]:
     return [
         _Policy(
             result,
@@ -60,7 +58,7 @@ def _decisions(policy: _Policy) -> list[_Decision]:
     return [_Decision(gang, regret) for gang, regret in losses.decisions.items()] if losses else []
 
 
-def _compared_snapshot(report: ComparisonReport) -> SnapshotSummary:
+def _compared_snapshot(report: ComparisonRecord) -> SnapshotSummary:
     return summarise(report.snapshot, report.comparison.policies[0].placement, report.caveats)
 
 

@@ -10,7 +10,8 @@ from dataclasses import replace
 
 from gangproof.inputs.loading import Input, JobTable
 from gangproof.placements.compare.lineup import Lineup
-from gangproof.placements.compare.result import Compared, ComparisonReport
+from gangproof.placements.compare.record import Compared
+from gangproof.placements.compare.result import ComparisonReport
 from gangproof.runtime.arguments import fields_of
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster.features import Feature, features

@@ -15,7 +15,7 @@ from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.decision_order import decision_order
 from gangproof.placements.compare.helpful_setting import SettingTrials, try_settings
 from gangproof.placements.compare.pod_replay import PodReplay, replay_running_pods
-from gangproof.placements.compare.result import Compared
+from gangproof.placements.compare.record import Compared
 from gangproof.placements.compare.tie_outcomes import TieBudget, TieSearch
 from gangproof.systems.moves.results import AdvisedPlan
 from gangproof.systems.one_run import run_scheduler

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from gangproof.output.json_views import At, View, each
 from gangproof.placements.compare.pod_replay import PodReplay
+from gangproof.placements.compare.record import Compared
 from gangproof.placements.json import MOVE
 from gangproof.systems.moves.results import AdvisedPlan, PlanHarm
 from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.results import PolicyResult
 from solver_placement.comparison.stranding import Stranding
-
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import Compared
 
 
 class Stranded(NamedTuple):

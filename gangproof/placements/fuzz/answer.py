@@ -5,10 +5,10 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Code, Details, Headline, Hint, Labelled, Lines, Section, Table
 from gangproof.output.text import percent
+from gangproof.placements.fuzz.record import FuzzRecord
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.cluster import cluster_tables, node_text
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
@@ -25,9 +25,6 @@ from solver_placement.fuzzing.gap import Gap
 from solver_placement.fuzzing.packing import Packing, PackingWitness
 from solver_placement.fuzzing.trial import Trial
 
-if TYPE_CHECKING:
-    from gangproof.placements.fuzz.api import Fuzzed
-
 _EVENTS = {
     "arrive": "arrives",
     "start": "starts",
@@ -42,7 +39,7 @@ _BEYOND_RESOURCES = {rule.value for rule in (Rule.QUEUE_MAXIMUM, Rule.MAX_APPLIC
 
 
 def fuzz_document(
-    result: Fuzzed, *, options: Mapping[str, object] | None = None, properties: Sequence[str] = ()
+    result: FuzzRecord, *, options: Mapping[str, object] | None = None, properties: Sequence[str] = ()
 ) -> Iterator[Block]:
     """Yield the outcome, and the failing cluster or the worst gap. The arguments complete the command to reproduce."""
     first, _, log = _headline(result).partition("\n")
@@ -57,7 +54,7 @@ def fuzz_document(
         yield Section(f"It is saved in {files}. To reproduce:", [Code(_command(result, options or {}, properties))])
 
 
-def _failure(result: Fuzzed, failure: Trial) -> Iterator[Block]:
+def _failure(result: FuzzRecord, failure: Trial) -> Iterator[Block]:
     yield from (Labelled("Also", message) for message in failure.messages[1:4])
     what = "history" if failure.trace else "input"
     yield f"Smallest {what}:" if result.is_minimal else f"{what.capitalize()} (not minimised completely):"
@@ -72,7 +69,7 @@ def _failure(result: Fuzzed, failure: Trial) -> Iterator[Block]:
         )
 
 
-def _losses(result: Fuzzed) -> Iterator[Block]:
+def _losses(result: FuzzRecord) -> Iterator[Block]:
     """A terminal shows one cluster: that of the packing loss, unless the one with the worst gap was saved."""
     smallest = result.packing.witness if result.packing else None
     if result.packing and result.packing.compared:
@@ -103,7 +100,7 @@ def _worst_gap(witness: Witness) -> Iterator[Block]:
     yield _placements({"the policy": witness.placement, "the optimum": witness.solution.placement})
 
 
-def _headline(result: Fuzzed) -> str:
+def _headline(result: FuzzRecord) -> str:
     """Return the outcome in a sentence."""
     histories = f" and {counted(result.histories, 'history', 'histories')}" if result.histories else ""
     clusters = counted(result.clusters, "cluster") + histories
@@ -161,7 +158,7 @@ def _packing_witness_sentence(witness: PackingWitness) -> str:
     )
 
 
-def _notes(result: Fuzzed) -> Iterator[str]:
+def _notes(result: FuzzRecord) -> Iterator[str]:
     """Yield what a pass does not cover."""
     if result.declared_partial:
         clusters = counted(result.declared_partial, "cluster")
@@ -207,7 +204,7 @@ def _seconds(ms: int) -> str:
     return f"{ms / 1000:.10g} s"
 
 
-def _command(result: Fuzzed, options: Mapping[str, object], properties: Sequence[str]) -> str:
+def _command(result: FuzzRecord, options: Mapping[str, object], properties: Sequence[str]) -> str:
     if properties and is_external(result.policy):
         options = {
             **options,

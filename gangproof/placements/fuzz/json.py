@@ -3,32 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from gangproof.output.json_views import At, View
+from gangproof.placements.fuzz.record import FuzzRecord
 from gangproof.placements.json import PLACEMENT
 from reference.cluster import Cluster
 from reference.framework.findings import ACCEPTABLE, Check
 from reference.manifests.native.write import to_native
 from solver_placement.fuzzing.traces import to_native_trace
 
-if TYPE_CHECKING:
-    from gangproof.placements.fuzz.api import Fuzzed
-
 
 def _native(cluster: Cluster) -> Mapping[str, Any]:
     return to_native(cluster, omit_defaults=True)
 
 
-def _untested(result: Fuzzed) -> list[str]:
+def _untested(result: FuzzRecord) -> list[str]:
     return [each.name.lower() for each in result.untested]
 
 
-def _accepted(result: Fuzzed) -> dict[str, int]:
+def _accepted(result: FuzzRecord) -> dict[str, int]:
     return {each.name.lower(): count for each, count in result.counted.items() if each in ACCEPTABLE}
 
 
-def _needless_evictions(result: Fuzzed) -> int:
+def _needless_evictions(result: FuzzRecord) -> int:
     return result.counted.get(Check.NEEDLESS_EVICTION, 0)
 
 

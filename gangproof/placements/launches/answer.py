@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from gangproof.output.document import Block, Duration, Headline, Hint, Lines, Table, Timed
 from gangproof.output.text import percent
+from gangproof.placements.launches.record import LaunchRecord
+from gangproof.placements.place.record import PlaceRecord
 from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
 from gangproof.runtime.english import counted
 from reference.cluster import MEMORY, VCORE, Caveat
@@ -17,14 +19,12 @@ from reference.errors import sample
 
 if TYPE_CHECKING:
     from gangproof.placements.compare.new_nodes import Launches
-    from gangproof.placements.launches.api import LaunchComparison
-    from gangproof.placements.place.api import Placed
     from reference.cluster import Placement
 
 _SIZES: Final = {"gpu": "GPUs", VCORE: "CPUs", MEMORY: "memory"}
 
 
-def launches_document(result: LaunchComparison) -> Iterator[Block]:
+def launches_document(result: LaunchRecord) -> Iterator[Block]:
     """Yield a row for Ray and one for the optimum, their resources, and the difference in words."""
     yield _side_table(result)
     for row in result.comparisons:
@@ -43,7 +43,7 @@ def launches_document(result: LaunchComparison) -> Iterator[Block]:
     yield release_line(result.release)
 
 
-def _notes(result: LaunchComparison) -> list[str]:
+def _notes(result: LaunchRecord) -> list[str]:
     """Return the doubts that no caveat states, and the cautions."""
     notes = []
     for row in result.comparisons:
@@ -58,7 +58,7 @@ def doubt_notes(doubts: Mapping[str, str], caveats: Sequence[Caveat]) -> list[st
     return [f"unknown: {subject}: {why}" for subject, why in doubts.items() if why not in stated]
 
 
-def _sides(result: LaunchComparison) -> dict[str, Launches]:
+def _sides(result: LaunchRecord) -> dict[str, Launches]:
     """Return the launches under the names of their rows."""
     return {
         "ray": result.launches,
@@ -75,7 +75,7 @@ class Side(NamedTuple):
     gangs: int
 
 
-def all_sides(result: LaunchComparison) -> Iterator[Side]:
+def all_sides(result: LaunchRecord) -> Iterator[Side]:
     """Yield each policy, followed by its optimum."""
     for row in result.comparisons:
         _, best = _sides(row)
@@ -86,7 +86,7 @@ def all_sides(result: LaunchComparison) -> Iterator[Side]:
         )
 
 
-def _side_table(result: LaunchComparison) -> Table:
+def _side_table(result: LaunchRecord) -> Table:
     """Return the admitted gangs, the cost and the new nodes of each side."""
     has_costs = any(row.launches.cost is not None for row in result.comparisons)
     rows = []
@@ -107,7 +107,7 @@ def _resource_table(launches: Mapping[str, Launches]) -> Table:
     return Table(head, rows)
 
 
-def best_launches_summary(result: Placed, launches: Launches) -> Iterator[Block]:
+def best_launches_summary(result: PlaceRecord, launches: Launches) -> Iterator[Block]:
     """Yield how the answer of ``place`` begins: what is admitted, the new nodes and their resources."""
     status = "UNKNOWN" if result.doubts else result.status.value
     admitted = f"{len(result.placement.admitted):,} of {counted(len(result.cluster.applications), 'gang')} admitted"
@@ -122,7 +122,7 @@ def best_launches_summary(result: Placed, launches: Launches) -> Iterator[Block]
     yield _resource_table({"": launches})
 
 
-def summary(result: LaunchComparison, who: str) -> str:
+def summary(result: LaunchRecord, who: str) -> str:
     """Say what ``who``, a name for Ray, admits and launches, and whether a placement does better."""
     gangs = counted(len(result.cluster.applications), "gang")
     text = f"{who} admits {len(result.placement.admitted):,} of {gangs}"
@@ -141,7 +141,7 @@ def summary(result: LaunchComparison, who: str) -> str:
     return f"{text}. {best} and launches {_described(result.best_launches)}{unsure}."
 
 
-def basis(result: LaunchComparison) -> str:
+def basis(result: LaunchRecord) -> str:
     """Name the objective in which Ray falls short, or else how launches are compared."""
     if result.shortfall is not None:
         return f"Ray {shortfall_text(result)}."
@@ -150,7 +150,7 @@ def basis(result: LaunchComparison) -> str:
     return "Without prices, launches are compared by GPUs, then CPUs, memory and nodes."
 
 
-def shortfall_text(result: LaunchComparison) -> str:
+def shortfall_text(result: LaunchRecord) -> str:
     """Return by how much Ray falls short, as a predicate such as "launches 60.0 % more CPUs"."""
     assert result.shortfall is not None
     own = result.shortfall.ray
@@ -164,7 +164,7 @@ def shortfall_text(result: LaunchComparison) -> str:
     return f"launches {more} {_SIZES.get(resource, resource)} than needed"
 
 
-def proviso(result: LaunchComparison) -> str:
+def proviso(result: LaunchRecord) -> str:
     """Return why the comparison is in doubt, as a clause. It is empty if there is no doubt."""
     return f"but the input says too little about {sample(list(result.doubts), 2)}" if result.doubts else ""
 

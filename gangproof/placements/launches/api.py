@@ -5,84 +5,39 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Any, Final
 
 from gangproof.analysis.profiles.registry import release_of
-from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.loading import RAY
-from gangproof.output.answer import Answer, Json
+from gangproof.output.answer import Json
 from gangproof.output.rows import Row, number
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.launches.answer import all_sides, launches_document
 from gangproof.placements.launches.json import COMPARE_RAY
-from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.placements.launches.record import LaunchRecord, Shortfall
 from gangproof.systems.ray.demand import RayAnalysis
-from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster import Cluster, Placement
 from reference.schedulers.ray.as_cluster import Decision, decide
 from reference.schedulers.ray.holdings import UNIT, exact
 from reference.schedulers.ray.instance_types import doubt_about_types
 from reference.schedulers.ray.prices import MILLION
 from reference.schedulers.ray.read import load_request
 from reference.schedulers.ray.request import GPU, SchedulingRequest
-from reference.validate import Violation, validate
+from reference.validate import validate
 from solver_placement import Solution, Status, solve
-from solver_placement.answer import gap
 from solver_placement.classes.launches import size_resources
 
 _ALWAYS_SHOWN: Final = (GPU, "TPU", "CPU", "memory")
 
 
-@dataclass(frozen=True, slots=True)
-class Shortfall:
-    """The first objective in which Ray does worse than the best placement, with the value of each."""
-
-    objective: str
-    ray: int
-    best: int
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
-class LaunchComparison(Answer):
+class LaunchComparison(LaunchRecord):
     """One decision of Ray's autoscaler, whose ``placement`` is on ``cluster``, beside the best ``solution``."""
-
-    cluster: Cluster = field(repr=False)
-    placement: Placement = field(repr=False)
-    launches: Launches
-    refusals: tuple[Violation, ...]
-    solution: Solution = field(repr=False)
-    best_launches: Launches
-    objectives: tuple[str, ...]
-    shortfall: Shortfall | None
-    doubts: Mapping[str, str]
-    """The demand and the node types about which the input says too little, each with the reason."""
-    assumptions: tuple[str, ...]
-    cautions: tuple[str, ...]
-    caveats: tuple[Caveat, ...] = ()
-    warnings: tuple[Diagnostic, ...] = ()
-    release: Release | None = None
-    has_unapplied_manifests: bool = False
-    """Whether no API server has seen the KubeRay manifest of some row."""
-    name: str = RAY
-    """The policy with its options, as on the command line."""
-    others: tuple[LaunchComparison, ...] = ()
-    """The further rows, each with another configuration and with an optimum of its own."""
 
     document = launches_document
     json_format = Json("compare_ray", COMPARE_RAY)
-
-    @property
-    def exit_status(self) -> int:
-        """1 if a placement fails validation, and 3 if an optimum is not proved or is in doubt."""
-        if self.all_refusals:
-            return 1
-        return 0 if all(row.proven and not row.doubts for row in self.comparisons) else 3
-
-    @property
-    def comparisons(self) -> tuple[LaunchComparison, ...]:
-        """This comparison, and the ``others``."""
-        return self, *self.others
 
     @property
     def rows(self) -> list[Row]:
@@ -98,72 +53,6 @@ class LaunchComparison(Answer):
             }
             for side in all_sides(self)
         ]
-
-    @property
-    def all_refusals(self) -> list[str]:
-        """The rules that any placement breaks, each after the name of its row."""
-        refusals = [f"{row.name}: {refusal}" for row in self.comparisons for refusal in row.refusals]
-        return refusals + [f"optimal: {refusal}" for row in self.comparisons for refusal in row.solution.refusals]
-
-    @property
-    def is_valid(self) -> bool:
-        """Whether the placement passes validation. If not, ``gap`` means nothing."""
-        return not self.refusals
-
-    @property
-    def gap(self) -> Fraction:
-        """The share of the bound on the admitted gangs that Ray misses."""
-        return gap(len(self.placement.admitted), self.solution.bound)
-
-    @property
-    def proven(self) -> bool:
-        """Whether the optimum is known. With prices, the size only breaks ties and needs no proof."""
-        phases = self.solution.phases
-        return all(phase.proven for phase in (phases[:2] if "cost" in self.objectives else phases))
-
-
-def compare_launches(request: SchedulingRequest, time_limit: float, seed: int = 0) -> LaunchComparison:
-    """Let Ray decide, solve the same question within ``time_limit`` seconds, and validate both. Raises InputError."""
-    decision = decide(request)
-    solution = best_launches(request, decision, time_limit=time_limit, seed=seed)
-    launched = dict(sorted(decision.reply.to_launch.items()))
-    return LaunchComparison(
-        cluster=replace(decision.answered, system=RAY),
-        placement=decision.placement,
-        launches=launches_of(request, decision, decision.answered, decision.placement),
-        refusals=tuple(validate(decision.answered, decision.placement)),
-        solution=solution,
-        best_launches=launches_of(request, decision, solution.cluster, solution.placement),
-        objectives=_objectives(request),
-        shortfall=_shortfall(request, decision, launched, solution),
-        doubts=doubts_about(request),
-        assumptions=tuple(_assumptions(request, decision)),
-        cautions=tuple(_cautions(decision)),
-    )
-
-
-def compare_files(
-    paths: Sequence[str], time_limit: float, seed: int, configs: Mapping[str, str | None]
-) -> LaunchComparison:
-    """Like ``compare_launches``, with the caveats and warnings of the files. ``configs`` has the file of each row."""
-    inputs = {name: load_request(paths, config=config) for name, config in configs.items()}
-    first, *others = (
-        replace(
-            compare_launches(request, time_limit / len(inputs), seed),
-            name=name,
-            caveats=files.caveats,
-            warnings=files.warnings,
-            release=release_of(RAY, request.release),
-        )
-        for name, (request, files) in inputs.items()
-    )
-    return replace(
-        first,
-        others=tuple(others),
-        has_unapplied_manifests=any(files.has_unapplied_manifests for _, files in inputs.values()),
-        caveats=tuple(dict.fromkeys(each for row in (first, *others) for each in row.caveats)),
-        warnings=tuple(dict.fromkeys(each for row in (first, *others) for each in row.warnings)),
-    )
 
 
 def _objectives(request: SchedulingRequest) -> tuple[str, ...]:
@@ -222,6 +111,50 @@ def _with_bounds_of(relaxed: Solution, valid: Solution) -> Solution:
     is_proven = len(phases) == len(valid.phases) and all(phase.proven for phase in phases)
     status = Status.OPTIMAL if is_proven else Status.FEASIBLE
     return replace(valid, phases=tuple(phases), bound=relaxed.bound, nodes_bound=0, status=status)
+
+
+def compare_launches(request: SchedulingRequest, time_limit: float, seed: int = 0) -> LaunchComparison:
+    """Let Ray decide, solve the same question within ``time_limit`` seconds, and validate both. Raises InputError."""
+    decision = decide(request)
+    solution = best_launches(request, decision, time_limit=time_limit, seed=seed)
+    launched = dict(sorted(decision.reply.to_launch.items()))
+    return LaunchComparison(
+        cluster=replace(decision.answered, system=RAY),
+        placement=decision.placement,
+        launches=launches_of(request, decision, decision.answered, decision.placement),
+        refusals=tuple(validate(decision.answered, decision.placement)),
+        solution=solution,
+        best_launches=launches_of(request, decision, solution.cluster, solution.placement),
+        objectives=_objectives(request),
+        shortfall=_shortfall(request, decision, launched, solution),
+        doubts=doubts_about(request),
+        assumptions=tuple(_assumptions(request, decision)),
+        cautions=tuple(_cautions(decision)),
+    )
+
+
+def compare_files(
+    paths: Sequence[str], time_limit: float, seed: int, configs: Mapping[str, str | None]
+) -> LaunchComparison:
+    """Like ``compare_launches``, with the caveats and warnings of the files. ``configs`` has the file of each row."""
+    inputs = {name: load_request(paths, config=config) for name, config in configs.items()}
+    first, *others = (
+        replace(
+            compare_launches(request, time_limit / len(inputs), seed),
+            name=name,
+            caveats=files.caveats,
+            warnings=files.warnings,
+            release=release_of(RAY, request.release),
+        )
+        for name, (request, files) in inputs.items()
+    )
+    return replace(
+        first,
+        others=tuple(others),
+        has_unapplied_manifests=any(files.has_unapplied_manifests for _, files in inputs.values()),
+        caveats=tuple(dict.fromkeys(each for row in (first, *others) for each in row.caveats)),
+        warnings=tuple(dict.fromkeys(each for row in (first, *others) for each in row.warnings)),
+    )
 
 
 def launches_of(request: SchedulingRequest, decision: Decision, cluster: Cluster, placement: Placement) -> Launches:

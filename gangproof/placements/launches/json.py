@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.placements.json import PHASE, PLACEMENT, SOLUTION
+from gangproof.placements.launches.record import LaunchRecord
 from gangproof.placements.wording.placement import VALIDATION_KEY
 
-if TYPE_CHECKING:
-    from gangproof.placements.launches.api import LaunchComparison
 
-
-def _weight(result: LaunchComparison) -> int:
+def _weight(result: LaunchRecord) -> int:
     return len(result.placement.admitted)
 
 
-def _nodes_used(result: LaunchComparison) -> int:
+def _nodes_used(result: LaunchRecord) -> int:
     return result.placement.nodes_used()
 
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterator
 from fractions import Fraction
-from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Figure, Headline, Hint, Lines, Table
 from gangproof.output.text import WIDTH
+from gangproof.placements.over_time.record import OverTimeRecord, PolicyOverTime, QueueOverTime
 from gangproof.placements.simulate.answer import span, unit_for
 from gangproof.placements.wording.placement import caveat_list, release_line, unknown_text, validation_line
 from gangproof.runtime.english import counted
@@ -16,13 +16,10 @@ from reference.errors import series
 from reference.simulation.estimates import Estimate
 from reference.simulation.jobs import JobState
 
-if TYPE_CHECKING:
-    from gangproof.placements.over_time.result import ComparedOverTime, PolicyOverTime, QueueOverTime
-
 _MAX_LABEL = 24
 
 
-def over_time_document(result: ComparedOverTime) -> Iterator[Block]:
+def over_time_document(result: OverTimeRecord) -> Iterator[Block]:
     """Yield the table, what it means, the waits by queue, the charts of the first seed, and the caveats."""
     from gangproof.placements.figures.over_time import timelines, waits
 
@@ -51,7 +48,7 @@ def _tables(head: list[str], rows: list[list[str]]) -> Iterator[Table]:
         yield Table(titles, cells)
 
 
-def _headline(result: ComparedOverTime) -> str:
+def _headline(result: OverTimeRecord) -> str:
     """Return what was simulated."""
     jobs, seeds = result.policies[0].samples[0].metrics.submitted, result.seeds
     which = f"seed {seeds[0]}" if len(seeds) == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
@@ -65,7 +62,7 @@ def _headline(result: ComparedOverTime) -> str:
     return unknown_text(result.doubts) + ", ".join(parts)
 
 
-def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
+def columns(result: OverTimeRecord) -> tuple[list[str], list[list[str]]]:
     """Return the head and the rows of the table. All times have one unit, so that they compare at a glance."""
     unit, size = _unit(result)
 
@@ -91,7 +88,7 @@ def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
     return ["policy", *cells], [list(row) for row in zip(labels, *cells.values(), strict=True)]
 
 
-def _queue_table(result: ComparedOverTime) -> Block:
+def _queue_table(result: OverTimeRecord) -> Block:
     """Return the waits of each queue under each policy, which show who pays for a better mean."""
     by_queue: dict[str, list[tuple[str, QueueOverTime]]] = {}
     for policy in result.policies:
@@ -118,7 +115,7 @@ def _queue_table(result: ComparedOverTime) -> Block:
     return Table(["queue", "policy", "jobs", f"wait, {unit}", *never_head], rows, may_be_cut=True)
 
 
-def _unit(result: ComparedOverTime) -> tuple[str, int]:
+def _unit(result: OverTimeRecord) -> tuple[str, int]:
     return unit_for(min((row.completion.mean for row in result.policies if row.completion), default=0) // 10)
 
 
@@ -142,7 +139,7 @@ def _excess_cell(row: PolicyOverTime) -> str:
     return f"{low / 10**digits:,.{digits}f} to {high / 10**digits:,.{digits}f}"
 
 
-def notes(result: ComparedOverTime) -> Iterator[Block]:
+def notes(result: OverTimeRecord) -> Iterator[Block]:
     """Yield how to read the table."""
     yield from dict.fromkeys(f"(*) {each.text}" for row in result.policies for each in row.dropped_rules)
     if len(result.seeds) > 1:

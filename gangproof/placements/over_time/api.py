@@ -10,12 +10,8 @@ from gangproof.inputs.loading import Input, policy_name
 from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import CONFIG
 from gangproof.inputs.simulation_input import Jobs, SimulationInput, input_files, read_inputs
-from gangproof.placements.over_time.result import (
-    ComparedOverTime,
-    PolicyOverTime,
-    compared,
-    is_same_problem,
-)
+from gangproof.placements.over_time.record import PolicyOverTime
+from gangproof.placements.over_time.result import ComparedOverTime, compared, is_same_problem
 from gangproof.placements.over_time.running import Outcome, Task, Workers, run_seeds
 from gangproof.placements.policy_grid import PolicyWithOptions, Setting, option_text, setting_text, settings_of
 from gangproof.placements.simulate.api import write_jobs

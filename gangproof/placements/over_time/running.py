@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 
 from gangproof.inputs.loading import policy_name
 from gangproof.inputs.simulation_input import SimulationInput
-from gangproof.placements.over_time.result import Sample
+from gangproof.placements.over_time.record import Sample
 from gangproof.placements.simulate.choice import OVER_TIME, Choice
 from gangproof.placements.simulate.result import Simulated
 from gangproof.placements.simulate.running import run_policy

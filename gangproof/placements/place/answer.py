@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Details, Duration, Headline, Lines, Table, Timed
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.output.text import percent
 from gangproof.placements.json import MOVE, PHASE, SNAPSHOT, SOLUTION, SnapshotSummary, owned_pending, summarise
 from gangproof.placements.launches.answer import best_launches_summary, doubt_notes
+from gangproof.placements.place.record import PlaceRecord
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.nodes import node_figure
 from gangproof.placements.wording.placement import (
@@ -26,11 +26,8 @@ from solver_placement.answer import Phase
 from solver_placement.objectives.amount import AMOUNT, without_resource
 from solver_placement.objectives.names import DEFAULT
 
-if TYPE_CHECKING:
-    from gangproof.placements.place.api import Placed
 
-
-def place_document(result: Placed) -> Iterator[Block]:
+def place_document(result: PlaceRecord) -> Iterator[Block]:
     """Yield the status and the bounds, or for Ray the new nodes, and then the placement."""
     if result.launches is None:
         yield Lines(
@@ -49,7 +46,7 @@ def place_document(result: Placed) -> Iterator[Block]:
     yield release_line(result.release)
 
 
-def _headline(result: Placed) -> str:
+def _headline(result: PlaceRecord) -> str:
     most = f" of at most {result.bound}" if any(phase.counts_weight for phase in result.phases) else ""
     started = f"weight {result.objective.weight}{most}"
     counted = next((phase for phase in result.phases if phase.counts_starts), None)
@@ -72,7 +69,7 @@ def _figure(phase: Phase, value: int) -> str:
     return amount_text(phase.resource, value) if phase.resource else str(value)
 
 
-def _objectives(result: Placed) -> Iterator[str]:
+def _objectives(result: PlaceRecord) -> Iterator[str]:
     """Yield what the headline leaves out."""
     if not result.phases:
         yield "All placements of this cluster are equally good under these objectives."
@@ -87,7 +84,7 @@ def _objectives(result: Placed) -> Iterator[str]:
         yield "To launch: " + ", ".join(f"{count} {kind}" for kind, count in result.launched.items())
 
 
-def _placed_snapshot(result: Placed) -> SnapshotSummary:
+def _placed_snapshot(result: PlaceRecord) -> SnapshotSummary:
     return summarise(result.snapshot, result.placement, result.cluster.caveats)
 
 

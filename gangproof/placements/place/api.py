@@ -4,22 +4,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Any
 
 import solver_placement
-from gangproof.inputs.about import AboutCluster
-from gangproof.inputs.gang_rows import gang_rows
 from gangproof.inputs.job_table import objectives_for, with_table
 from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, reading
 from gangproof.output.answer import Json
-from gangproof.output.rows import Row
-from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.place.answer import PLACE, place_document
+from gangproof.placements.place.record import PlaceRecord
 from gangproof.runtime.arguments import check_choice, check_limits, fields_of, names_of
-from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster, Placement
@@ -67,36 +63,11 @@ def _with_objective_named(caveat: Caveat, objectives: Sequence[str]) -> Caveat:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Placed(solver_placement.Solution, AboutCluster):
+class Placed(PlaceRecord):
     """The best ``placement`` found, and a ``bound`` on any other."""
-
-    snapshot: Cluster = field(repr=False)
-    """The whole input."""
-    warnings: tuple[Diagnostic, ...]
-    launches: Launches | None = None
-    """For Ray, the resources and the cost of the new nodes."""
-    doubts: Mapping[str, str] = field(default_factory=dict)
-    """The gangs, or Ray's node types, about which the input says too little, each with the reason."""
 
     document = place_document
     json_format = Json("place", PLACE)
-
-    @property
-    def exit_status(self) -> int:
-        """1 if the placement fails validation, and 3 if it is not proved optimal or is in doubt."""
-        if self.refusals:
-            return 1
-        return 0 if self.status is solver_placement.Status.OPTIMAL and not self.doubts else 3
-
-    @property
-    def caveats(self) -> tuple[Caveat, ...]:
-        """What is not modelled."""
-        return self.cluster.caveats
-
-    @property
-    def rows(self) -> list[Row]:
-        """One row for each waiting gang, for ``pandas.DataFrame``."""
-        return gang_rows(self.snapshot, self.placement)
 
 
 def _place_demand(paths: Sequence[str], **options: Any) -> Placed:

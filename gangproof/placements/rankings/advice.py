@@ -6,20 +6,17 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 from fractions import Fraction
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from gangproof.placements.rankings.record import RankedPolicy, RankingRecord
 from reference.simulation.estimates import Estimate
-
-if TYPE_CHECKING:
-    from gangproof.placements.rankings.result import RankedPolicy, Ranking
-
 
 _PACKING: Final = re.compile(r"\+pack(-gpus|-strong|-no-spread)*$")
 _MANY_COPIES: Final = 5
 """If one policy starts this many copies of a shape and another none, that is hardly chance."""
 
 
-def subject_of(ranking: Ranking) -> RankedPolicy:
+def subject_of(ranking: RankingRecord) -> RankedPolicy:
     """Return the policy that the answer is about. If that has failed, the best takes its place."""
     ranked = (policy for policy in ranking.policies if policy.rank)
     return next((policy for policy in ranked if policy.name == ranking.subject), ranking.policies[0])
@@ -33,7 +30,7 @@ def does_harm(policy: RankedPolicy, subject: RankedPolicy) -> bool:
     return any(copies >= _MANY_COPIES and shape not in policy.started for shape, copies in subject.started.items())
 
 
-def advised(ranking: Ranking) -> RankedPolicy | None:
+def advised(ranking: RankingRecord) -> RankedPolicy | None:
     """Return the simplest of the best policies that do no harm. A setting is easier to adopt than another scheduler."""
     subject = subject_of(ranking)
     better = [p for p in ranking.policies if p.rank and subject.is_worse_than(p) and not does_harm(p, subject)]
@@ -45,7 +42,7 @@ def advised(ranking: Ranking) -> RankedPolicy | None:
     return next(filter(replace(subject, samples=by_packing).is_worse_than, better), None)
 
 
-def shown_policies(ranking: Ranking) -> list[RankedPolicy]:
+def shown_policies(ranking: RankingRecord) -> list[RankedPolicy]:
     """Leave out each added variant of ``+pack`` that shares its rank with a simpler one, unless it is advised."""
     variants = [
         policy for policy in ranking.policies if policy.rank and policy.setting and _PACKING.search(policy.name)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from fractions import Fraction
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.output.document import Block, Code, Figure, Headline, Hint, Lines, Medium, Only, Section, Table
 from gangproof.output.json_views import DIAGNOSTICS, View, each
@@ -13,6 +13,7 @@ from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import nothing_placed_hint
 from gangproof.placements.compare.answer.notes import caveat_paragraphs
 from gangproof.placements.rankings.advice import advised, does_harm, shown_policies, subject_of
+from gangproof.placements.rankings.record import RankedPolicy, RankingRecord
 from gangproof.placements.wording.amounts import resource_noun
 from gangproof.placements.wording.placement import (
     VALIDATION_KEY,
@@ -25,15 +26,12 @@ from gangproof.runtime.english import counted
 from reference.errors import one_line, series
 from reference.framework.registry import is_external
 
-if TYPE_CHECKING:
-    from gangproof.placements.rankings.result import RankedPolicy, Ranking
-
 _WORST_INPUTS: Final = "Each policy's worst input found is saved; a worse one may exist. To repeat one:"
 _SHOWN_CAVEATS: Final = 3
 _SHOWN_OWN_POLICIES: Final = 2
 
 
-def ranking_document(ranking: Ranking, *, verbose: bool = False) -> Iterator[Block]:
+def ranking_document(ranking: RankingRecord, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the answer, the plot, the table, and what they cover."""
     if ranking.input_doubts:
         yield Headline(unknown_text(ranking.input_doubts).rstrip())
@@ -51,13 +49,13 @@ def ranking_document(ranking: Ranking, *, verbose: bool = False) -> Iterator[Blo
     yield release_line(ranking.release)
 
 
-def _plot(ranking: Ranking) -> str:
+def _plot(ranking: RankingRecord) -> str:
     from gangproof.placements.rankings.figure import dot_plot
 
     return dot_plot(ranking)
 
 
-def _sentences(ranking: Ranking) -> Iterator[str]:
+def _sentences(ranking: RankingRecord) -> Iterator[str]:
     """Yield any doubt about the model, the loss of the subject and what does better, and the other limits."""
     if causes := list(dict.fromkeys(cause.removesuffix(".") for cause in ranking.doubts.values())):
         more = f" (and {counted(len(causes) - 1, 'more doubt')})" if causes[1:] else ""
@@ -76,7 +74,7 @@ def _sentences(ranking: Ranking) -> Iterator[str]:
     yield from (rule.text for rule in ranking.dropped_rules)
 
 
-def _losses(ranking: Ranking, ranked: list[RankedPolicy]) -> Iterator[str]:
+def _losses(ranking: RankingRecord, ranked: list[RankedPolicy]) -> Iterator[str]:
     subject = subject_of(ranking)
     resource = resource_noun(ranking.resource)
     if subject.optimal_samples == ranking.samples:
@@ -116,7 +114,7 @@ def _mean(policy: RankedPolicy) -> str:
     return percent(policy.loss.mean)
 
 
-def _ranking_table(ranking: Ranking, *, verbose: bool = False) -> Table:
+def _ranking_table(ranking: RankingRecord, *, verbose: bool = False) -> Table:
     """Return a row for each policy."""
     head = ["policy", "rank", "mean loss, %", "worst", "gangs waiting"]
     if is_searched := any(policy.worst_case for policy in ranking.policies):
@@ -137,7 +135,7 @@ def _share(value: Fraction | None) -> str:
     return "-" if value is None else percent(value).removesuffix(" %").rjust(len("100.0"))
 
 
-def _scope(ranking: Ranking, *, verbose: bool = False) -> Hint:
+def _scope(ranking: RankingRecord, *, verbose: bool = False) -> Hint:
     """Return what was measured, and what was not."""
     hidden = 0 if verbose else len(ranking.policies) - len(shown_policies(ranking))
     variants = f"{counted(hidden, 'tied variant')} of +pack"
@@ -151,7 +149,7 @@ def _scope(ranking: Ranking, *, verbose: bool = False) -> Hint:
     )
 
 
-def _worst_command(ranking: Ranking) -> str | None:
+def _worst_command(ranking: RankingRecord) -> str | None:
     """Return the command that repeats a failure, or else the subject's worst input."""
     policies = sorted(ranking.policies, key=lambda policy: (not policy.failure, policy.name != ranking.subject))
     return next((policy.worst_case.command for policy in policies if policy.worst_case), None)

@@ -21,7 +21,8 @@ from gangproof.placements.compare.chosen import chosen_policies
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.placements.rankings.lineup import line_up
-from gangproof.placements.rankings.result import Ending, RankedPolicy, Ranking, SampleLoss, with_ranks
+from gangproof.placements.rankings.record import Ending, RankedPolicy, SampleLoss
+from gangproof.placements.rankings.result import Ranking, with_ranks
 from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopped
 from gangproof.placements.rankings.scoring import Disqualified, Scorer
 from gangproof.placements.rankings.worst_inputs import search_worst, worst_files, write_worst

@@ -7,16 +7,14 @@ import random
 from collections.abc import Callable, Iterator
 from fractions import Fraction
 from html import escape
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.output.text import percent
 from gangproof.placements.compare.plots import COLOURS, WIDTH, svg_document
 from gangproof.placements.rankings.advice import shown_policies
+from gangproof.placements.rankings.record import RankedPolicy, RankingRecord
 from gangproof.placements.wording.amounts import resource_noun
 from reference.errors import one_line
-
-if TYPE_CHECKING:
-    from gangproof.placements.rankings.result import RankedPolicy, Ranking
 
 _LEFT: Final = 270
 _RIGHT: Final = WIDTH - 80
@@ -27,7 +25,7 @@ _MAX_DOTS: Final = 1000
 """More dots in a row only make the file larger."""
 
 
-def dot_plot(ranking: Ranking) -> str:
+def dot_plot(ranking: RankingRecord) -> str:
     """Draw the loss in each workload, the mean with its margin, and the worst that a search has found."""
     policies = shown_policies(ranking)
     searched = [policy.worst_case.loss for policy in policies if policy.worst_case]

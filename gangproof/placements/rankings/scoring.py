@@ -10,7 +10,7 @@ from typing import Final
 from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.tie_outcomes import draws_ties
-from gangproof.placements.rankings.result import SampleLoss
+from gangproof.placements.rankings.record import SampleLoss
 from gangproof.placements.rankings.sampling import Sample, Sampler
 from reference.cluster import Caveat, Cluster, Placement, ReasonCode
 from reference.dynamics import Cycle

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from gangproof.placements.compare.contenders import Row
-from gangproof.placements.rankings.result import WorstInput
+from gangproof.placements.rankings.record import WorstInput
 from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sample, numbered
 from gangproof.placements.rankings.scoring import Scorer
 from gangproof.runtime.arguments import value_text

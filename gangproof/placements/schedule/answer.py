@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Duration, Headline, Lines, Table, Timed
 from gangproof.output.json_views import DIAGNOSTICS, At, View
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owned_pending, summarise
+from gangproof.placements.schedule.record import ScheduleRecord
 from gangproof.placements.wording.amounts import show_resources
 from gangproof.placements.wording.nodes import node_figure
 from gangproof.placements.wording.placement import (
@@ -26,11 +26,8 @@ from reference.cluster.reasons import CaveatCode
 from reference.dynamics.scheduler import TimerKind
 from reference.errors import sample
 
-if TYPE_CHECKING:
-    from gangproof.placements.schedule.api import Scheduled
 
-
-def schedule_document(result: Scheduled, *, edition: object = None) -> Iterator[Block]:
+def schedule_document(result: ScheduleRecord, *, edition: object = None) -> Iterator[Block]:
     """Yield the placement, Volcano's shares of namespaces, the incomplete gangs and the caveats."""
     yield Lines(list(_headline(result, edition)))
     yield node_figure(result.cluster, {result.policy: result.placement}, result.snapshot)
@@ -45,7 +42,7 @@ def schedule_document(result: Scheduled, *, edition: object = None) -> Iterator[
     yield release_line(result.release)
 
 
-def _headline(result: Scheduled, edition: object) -> Iterator[Block]:
+def _headline(result: ScheduleRecord, edition: object) -> Iterator[Block]:
     """Yield how many gangs are admitted, and which of them may not start now."""
     cluster, placement = result.snapshot, result.placement
     policy = result.policy if edition is None else f"{result.policy}, edition {edition}"
@@ -69,7 +66,7 @@ def _headline(result: Scheduled, edition: object) -> Iterator[Block]:
         yield f"{gang} starts only after the {kinds} of {sample(list(earlier))}."
 
 
-def _fair_shares(result: Scheduled) -> Iterator[Table]:
+def _fair_shares(result: ScheduleRecord) -> Iterator[Table]:
     """Yield the resources of each namespace, if they share a queue. The first row of each queue has its total."""
     shares, system = result.usage, result.snapshot.system
     queues = {share.queue for share in shares}
@@ -84,7 +81,7 @@ def _fair_shares(result: Scheduled) -> Iterator[Table]:
     yield Table(("queue", "total", "namespace", "requested", "allocated"), rows, may_be_cut=True)
 
 
-def _left_over(result: Scheduled) -> Iterator[tuple[str, str]]:
+def _left_over(result: ScheduleRecord) -> Iterator[tuple[str, str]]:
     """Yield the task groups of admitted gangs that do not get all their pods."""
     placed, admitted = Counter[tuple[str, str]](), set(result.placement.admitted)
     for each in result.placement.assignments:
@@ -96,7 +93,7 @@ def _left_over(result: Scheduled) -> Iterator[tuple[str, str]]:
                 yield f"{app.name}/{group.name}", why
 
 
-def _snapshot(result: Scheduled) -> SnapshotSummary:
+def _snapshot(result: ScheduleRecord) -> SnapshotSummary:
     return summarise(result.snapshot, result.placement, result.caveats)
 
 

@@ -4,108 +4,42 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from typing import Final, overload
+from dataclasses import dataclass
+from typing import Final
 
 from gangproof.analysis.input_doubts import input_doubts
 from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
 from gangproof.analysis.profiles.registry import default_policy, release_of, scheduler_of
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
-from gangproof.inputs.about import AboutCluster
-from gangproof.inputs.gang_rows import gang_rows
 from gangproof.inputs.job_table import policy_for, with_table
 from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
-from gangproof.inputs.usage import Usage, usage
 from gangproof.output.answer import Json
-from gangproof.output.rows import Row
 from gangproof.placements.policy_grid import one_setting
 from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
 from gangproof.placements.schedule.ray_answer import Autoscaled
-from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.placements.schedule.record import ScheduleRecord
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.framework.registry import without_validation
-from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.result import ScheduleResult
-from reference.validate import Violation, validate
+from reference.validate import validate
 
 _DESIGN_OPTIONS: Final = frozenset({"gate", "reject_fair", "sort_policy", "strict"})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Scheduled(ScheduleResult, AboutCluster):
+class Scheduled(ScheduleRecord):
     """A scheduler's ``placement``. ``refusals`` are the rules that it breaks: none, unless the policy has a bug."""
-
-    cluster: Cluster = field(repr=False)
-    """The input without the rules that the policy does not support."""
-    snapshot: Cluster = field(repr=False)
-    """The whole input."""
-    refusals: tuple[Violation, ...]
-    seconds: float
-    warnings: tuple[Diagnostic, ...]
-    after_timeouts: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    """The admitted gangs that start only after a timeout, each with the gangs that time out first."""
-    doubts: Mapping[str, str] = field(default_factory=dict)
-    """The gangs of which it is unknown whether they start now, whatever ``placement`` says, with the reason."""
 
     document = schedule_document
     json_format = Json("schedule", SCHEDULE)
 
-    @property
-    def exit_status(self) -> int:
-        """1 if the placement fails validation or a check, and 3 if it is unknown whether some gang starts."""
-        if self.refusals or self.violations:
-            return 1
-        return 3 if self.is_unknown else 0
 
-    @property
-    def is_unknown(self) -> bool:
-        """Whether the real scheduler may start other gangs than ``placement`` says."""
-        return bool(self.doubts)
-
-    @property
-    def violations(self) -> tuple[str, ...]:
-        """The checks that a user's policy has failed, although its placement is valid."""
-        return tuple(str(each) for each in self.findings if each.is_violation)
-
-    @property
-    def usage(self) -> list[Usage]:
-        """The resources of each namespace in each queue."""
-        return usage(self.snapshot, self.placement)
-
-    @property
-    def rows(self) -> list[Row]:
-        """One row for each waiting gang, for ``pandas.DataFrame``."""
-        return gang_rows(self.snapshot, self.placement)
-
-
-@overload
-def schedule(
-    cluster: Cluster | LoadResult | Table,
-    policy: PolicyLike | None = None,
-    *,
-    options: Mapping[str, object] | None = None,
-    nodes: Nodes = (),
-    columns: Mapping[str, str] | None = None,
-) -> Scheduled: ...
-@overload
-def schedule(
-    cluster: Input,
-    policy: PolicyLike | None = None,
-    *,
-    options: Mapping[str, object] | None = None,
-    system: str | None = None,
-    gang_seed: int = 1,
-    shared_gpus: bool = False,
-    nodes: Nodes = (),
-    columns: Mapping[str, str] | None = None,
-) -> Scheduled | Autoscaled: ...
 @shows_progress()
 def schedule(
     cluster: Input | Table,

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from fractions import Fraction
-from typing import TYPE_CHECKING
 
 from gangproof.inputs.about import DESIGN_POLICY
 from gangproof.output.document import Block, Duration, Figure, Headline, Hint, Lines, Table, Timed
 from gangproof.output.text import percent
+from gangproof.placements.simulate.record import SimulationRecord
 from gangproof.placements.wording.placement import (
     caveat_list,
     release_line,
@@ -22,13 +22,10 @@ from reference.simulation import Metrics
 from reference.simulation.jobs import JobState
 from reference.simulation.metrics import Times
 
-if TYPE_CHECKING:
-    from gangproof.placements.simulate.result import Simulated
-
 _MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
 
 
-def simulation_document(result: Simulated) -> Iterator[Block]:
+def simulation_document(result: SimulationRecord) -> Iterator[Block]:
     """Yield the outcome, the timeline, the metrics, the unfinished gangs and the caveats."""
     metrics, jobs = result.run.metrics, result.run.jobs
     yield Lines(list(_outcome(result)))
@@ -49,13 +46,13 @@ def simulation_document(result: Simulated) -> Iterator[Block]:
     yield release_line(result.release)
 
 
-def _timeline(result: Simulated) -> str | None:
+def _timeline(result: SimulationRecord) -> str | None:
     from gangproof.placements.figures.timelines import timeline
 
     return timeline(result.run.log, result.cluster.system)
 
 
-def _outcome(result: Simulated) -> Iterator[Block]:
+def _outcome(result: SimulationRecord) -> Iterator[Block]:
     cluster, run = result.cluster, result.run
     m = run.metrics
     nodes = counted(len(cluster.nodes), "node")
@@ -87,7 +84,7 @@ def _outcome(result: Simulated) -> Iterator[Block]:
         yield _bound(result.completion_bound, result.gap)
 
 
-def _killed(result: Simulated) -> Iterator[Block]:
+def _killed(result: SimulationRecord) -> Iterator[Block]:
     killed = [job for job in result.run.jobs if job.state is JobState.KILLED]
     timeouts = sum(Reason.of(job.reason).code is ReasonCode.PLACEHOLDER_TIMEOUT for job in killed)
     if not timeouts:

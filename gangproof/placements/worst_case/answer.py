@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from fractions import Fraction
-from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Headline, Hint, Table
 from gangproof.output.json_views import DIAGNOSTICS, At, View
@@ -15,13 +14,11 @@ from gangproof.placements.json import native_cluster
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
 from gangproof.placements.wording.placement import VALIDATION_KEY, caveat_list, unknown_text, validation_line
+from gangproof.placements.worst_case.record import WorstCaseRecord
 from gangproof.runtime.english import counted
 
-if TYPE_CHECKING:
-    from gangproof.placements.worst_case.api import WorstCase
 
-
-def worst_case_document(result: WorstCase) -> Iterator[Block]:
+def worst_case_document(result: WorstCaseRecord) -> Iterator[Block]:
     """Yield the losses, the gangs of each shape, and both placements."""
     placements = {result.policy: result.placement, "optimal": result.planted}
     if result.doubts:
@@ -34,7 +31,7 @@ def worst_case_document(result: WorstCase) -> Iterator[Block]:
     yield validation_line(result.has_unapplied_manifests)
 
 
-def _sentences(result: WorstCase) -> Iterator[Block]:
+def _sentences(result: WorstCaseRecord) -> Iterator[Block]:
     """Yield the worst loss beside the mean, and what the search does not show."""
     gangs = counted(len(result.cluster.applications), "gang")
     if result.loss:
@@ -63,7 +60,7 @@ def _sentences(result: WorstCase) -> Iterator[Block]:
     yield f"The search tried {tried} with seed {result.seed}{ending}. A worse one may exist."
 
 
-def _shape_rows(result: WorstCase) -> list[tuple[str, int, int]]:
+def _shape_rows(result: WorstCaseRecord) -> list[tuple[str, int, int]]:
     """Return how many gangs of each shape there are, and how many the policy leaves out."""
     shapes = {gang.name: gang.name.partition("-")[2] for gang in result.cluster.applications}
     admitted = Counter(shapes[name] for name in result.placement.admitted)

@@ -4,33 +4,27 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from fractions import Fraction
+from dataclasses import dataclass, replace
 from pathlib import Path
 
-from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.analysis.profiles.registry import default_policy
-from gangproof.inputs.about import AboutCluster
-from gangproof.inputs.gang_rows import gang_rows
 from gangproof.inputs.job_table import objectives_for, policy_for, with_table
 from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups, unread_settings, without_config
 from gangproof.inputs.simulation_input import input_files
 from gangproof.output.answer import Json
-from gangproof.output.rows import Row
 from gangproof.placements.compare.chosen import chosen_policies
 from gangproof.placements.compare.contenders import rows_of
 from gangproof.placements.compare.tie_outcomes import draws_ties
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.placements.worst_case.answer import WORST_CASE, worst_case_document
+from gangproof.placements.worst_case.record import WorstCaseRecord
 from gangproof.runtime.arguments import StrPath, with_checked_limits
-from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import Status, shows_progress
-from reference.cluster import Caveat, Cluster, Placement
 from reference.framework import get_policy
 from reference.framework.ties import TIE_SEED
 from reference.manifests import to_native
@@ -42,54 +36,14 @@ from solver_placement.objectives.amount import AMOUNT, counted_resource, with_re
 
 
 @dataclass(frozen=True, slots=True)
-class WorstCase(AboutCluster):
+class WorstCase(WorstCaseRecord):
     """All gangs of ``cluster`` fit, as ``planted`` shows, but the policy leaves out the weight ``loss``.
 
     That is only a lower bound on the worst case. ``mean_loss`` is over ``samples`` random, full workloads.
     """
 
-    policy: str
-    cluster: Cluster = field(repr=False)
-    placement: Placement = field(repr=False)
-    planted: Placement = field(repr=False)
-    loss: int
-    mean_loss: Fraction
-    samples: int
-    steps: int
-    """The number of workloads that were tried."""
-    is_out_of_time: bool
-    """Whether the time limit ended the search, so that the same seed may give another result."""
-    seed: int
-    snapshot: Cluster = field(repr=False)
-    caveats: tuple[Caveat, ...]
-    warnings: tuple[Diagnostic, ...]
-    resource: str | None = None
-    """Under the objective ``amount``, the losses and ``weight`` are amounts of this resource, in base units."""
-    tie_seed: int | None = None
-    """The policy's option that repeats the loss. None if ties by name lose as much."""
-
     document = worst_case_document
     json_format = Json("compare_worst_case", WORST_CASE)
-
-    @property
-    def doubts(self) -> dict[str, str]:
-        """The jobs or parts of the input that we could not read in full, each with the reason."""
-        return doubts_over_time(self.caveats)
-
-    @property
-    def exit_status(self) -> int:
-        """3 if the input is in doubt."""
-        return 3 if self.doubts else 0
-
-    @property
-    def rows(self) -> list[Row]:
-        """One row for each gang of the worst workload, as the policy places it, for ``pandas.DataFrame``."""
-        return gang_rows(self.cluster, self.placement)
-
-    @property
-    def weight(self) -> int:
-        """The weight of all gangs, which is the optimum."""
-        return sum(worth(gang, self.resource) for gang in self.cluster.applications)
 
 
 @with_checked_limits

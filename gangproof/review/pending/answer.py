@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
@@ -28,13 +28,11 @@ from gangproof.placements.wording.placement import caveat_list, release_line, va
 from gangproof.review.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
+from gangproof.review.pending.record import PendingRecord
 from gangproof.runtime.english import counted
 from reference.cluster import ReasonCode
 from reference.errors import sample, series
 from solver_placement.explain import Explanation, Kind, Status
-
-if TYPE_CHECKING:
-    from gangproof.review.pending.api import PendingReport
 
 _MAX_LINES: Final = 48
 """The release follows."""
@@ -60,7 +58,7 @@ _SIZES: Final = (
 )
 
 
-def pending_document(report: PendingReport, *, verbose: bool = False) -> Iterator[Block]:
+def pending_document(report: PendingRecord, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the answer about one gang, or a summary of all that fits one screen. ``verbose`` has every cause."""
     sizes = [_Size(None, None, None)] if verbose or report.explanation else _SIZES
     yield from first_that_fits(report, (_of_size(report, size, verbose) for size in sizes), _MAX_LINES)
@@ -70,7 +68,7 @@ def pending_document(report: PendingReport, *, verbose: bool = False) -> Iterato
     yield release_line(report.release)
 
 
-def _of_size(report: PendingReport, size: _Size, verbose: bool) -> Iterator[Block]:
+def _of_size(report: PendingRecord, size: _Size, verbose: bool) -> Iterator[Block]:
     blocks = _one(report, report.explanation, verbose) if report.explanation else _summary(report, size)
     first = next(blocks, "")
     if report.loops and report.explanation and isinstance(first, Headline):
@@ -84,7 +82,7 @@ def _of_size(report: PendingReport, size: _Size, verbose: bool) -> Iterator[Bloc
     yield caveat_list(report.caveats, size.caveats)
 
 
-def _tables(report: PendingReport) -> Iterator[Block]:
+def _tables(report: PendingRecord) -> Iterator[Block]:
     causes = Counter((gang.reason.code.value, gang.outlook.value) for gang in report.pending)
     if len(causes) < len(report.pending):
         yield Table(("cause", "outlook", "gangs"), [(*key, count) for key, count in causes.most_common()])
@@ -94,13 +92,13 @@ def _tables(report: PendingReport) -> Iterator[Block]:
     yield caveat_list(report.caveats)
 
 
-def _headline(report: PendingReport) -> str:
+def _headline(report: PendingRecord) -> str:
     """Return how many gangs wait, and the eviction loops."""
     text = f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start"
     return f"{text} ({loops_clause(report.loops)})" if report.loops else text
 
 
-def _summary(report: PendingReport, size: _Size) -> Iterator[Block]:
+def _summary(report: PendingRecord, size: _Size) -> Iterator[Block]:
     if not report.pending and not report.starting and not report.to_launch:
         is_unknown = report.has_unread_work
         yield Headline("UNKNOWN: objects that may have pods were skipped." if is_unknown else "Nothing is waiting.")
@@ -120,7 +118,7 @@ def _summary(report: PendingReport, size: _Size) -> Iterator[Block]:
         yield Hint(command=advice + more, python=advice)
 
 
-def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[Block]:
+def _one(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[Block]:
     if found.status is Status.UNKNOWN and report.pending:
         yield Headline(f"UNKNOWN: {report.pending[0].reason}.")
         yield from (Lines([line]) for line in evidence(report.pending[0]))
@@ -141,7 +139,7 @@ def _without_repeated_doubt(gang: Diagnosis) -> str:
     return f"{start}." if doubt and gang.reason.startswith(doubt) else gang.advice
 
 
-def _fits(report: PendingReport, found: Explanation) -> Iterator[Block]:
+def _fits(report: PendingRecord, found: Explanation) -> Iterator[Block]:
     if found.placement is not None:
         how = f"is admitted by {report.policy}" if report.policy else "can be placed beside the running pods"
         victims = [each.victim for each in found.placement.evictions]
@@ -152,7 +150,7 @@ def _fits(report: PendingReport, found: Explanation) -> Iterator[Block]:
         yield Table(("node", "pods"), rows, may_be_cut=True)
 
 
-def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[Block]:
+def _blocked(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[Block]:
     if not report.pending:
         yield Headline(f"BLOCKED: {found.gang} does not fit beside the running pods.")
     for each in report.pending:

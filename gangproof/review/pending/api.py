@@ -13,15 +13,13 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
-from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
+from gangproof.analysis.eviction_loops import eviction_loops
 from gangproof.analysis.profiles.registry import default_policy, release_of
-from gangproof.analysis.profiles.releases import Release
-from gangproof.analysis.samples import PoolSamples
-from gangproof.analysis.start_status import doubts_of, start_status
+from gangproof.analysis.start_status import start_status
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, clock
@@ -29,14 +27,12 @@ from gangproof.inputs.job_table import policy_for, with_given_table
 from gangproof.inputs.kinds import Nodes
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
-from gangproof.output.answer import Answer, Json
-from gangproof.output.rows import Row
+from gangproof.output.answer import Json
 from gangproof.placements.policy_grid import one_setting
-from gangproof.review.causes import outlook_row
 from gangproof.review.pending.answer import pending_document
 from gangproof.review.pending.json import PENDING
+from gangproof.review.pending.record import PendingRecord
 from gangproof.runtime.arguments import with_checked_limits
-from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems.ray.demand import RayAnalysis
@@ -56,61 +52,11 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class PendingReport(Answer):
+class PendingReport(PendingRecord):
     """``starting`` start with nothing else happening. ``explanation`` is set if one gang was asked about."""
-
-    policy: str | None
-    pending: tuple[Diagnosis, ...]
-    starting: tuple[str, ...] = ()
-    explanation: Explanation | None = None
-    caveats: tuple[Caveat, ...] = ()
-    to_launch: tuple[tuple[str, int], ...] = ()
-    """The nodes that Ray's autoscaler launches, by type."""
-    message: str = ""
-    """The real scheduler's last message about a gang that the policy admits."""
-    warnings: tuple[Diagnostic, ...] = ()
-    last_reported: tuple[tuple[str, str], ...] = ()
-    """Each starting gang that has such a message, with the message. The prediction may contradict it."""
-    release: Release | None = None
-    """The running and the modelled release of the cluster's scheduler."""
-    owner: str | None = None
-    """The owner of the gang that was asked about."""
-    display_names: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
-    """The owners that text shows in place of generated names."""
-    has_unread_work: bool = False
-    """Whether no gang waits, but objects that were skipped may have some."""
-    samples: tuple[PoolSamples, ...] = ()
-    """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
-    loops: tuple[EvictionLoop, ...] = ()
-    may_miss_loops: bool = field(default=False, kw_only=True)
-    """Whether the search for eviction loops gave up."""
-    has_unapplied_manifests: bool = field(default=False, kw_only=True, repr=False)
 
     document = pending_document
     json_format = Json("explain-pending", PENDING)
-
-    @property
-    def exit_status(self) -> int:
-        """3 if a part of the answer is unknown."""
-        return 0 if self.is_decided else 3
-
-    @property
-    def rows(self) -> list[Row]:
-        """A row for each gang that stays pending."""
-        return [{"gang": diagnosis.gang, **outlook_row(diagnosis)} for diagnosis in self.pending]
-
-    @property
-    def doubts(self) -> dict[str, str]:
-        """The gangs of ``pending`` that may start now after all, with the reason."""
-        return doubts_of({each.gang: each.status for each in self.pending})
-
-    @property
-    def is_decided(self) -> bool:
-        """Whether no part of the answer is unknown."""
-        is_open = any(each.outlook is Outlook.UNKNOWN for each in self.pending)
-        found = self.explanation
-        is_explained = found is None or (found.in_time and found.status is not Status.UNKNOWN)
-        return is_explained and not (is_open or self.has_unread_work or self.may_miss_loops)
 
 
 @with_checked_limits

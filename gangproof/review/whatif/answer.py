@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
@@ -15,13 +15,11 @@ from gangproof.review.causes import cause_sentence, is_same_quota
 from gangproof.review.effects import doubt_list, effect_list, paragraphs
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
+from gangproof.review.whatif.record import GangAnswer, Moves, WhatIfRecord
 from gangproof.review.whatif.timing import StartTime
 from gangproof.runtime.english import counted
 from reference.cluster import Reason
 from reference.errors import one_line, series
-
-if TYPE_CHECKING:
-    from gangproof.review.whatif.result import GangAnswer, Moves, WhatIf
 
 _SHOWN: Final = 5
 _LISTED: Final = 10
@@ -33,7 +31,7 @@ _NO_EFFECT: Final = "The reviews before and after show no other effect."
 _SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
 
 
-def what_if_document(result: WhatIf, *, verbose: bool = False) -> Iterator[Block]:
+def what_if_document(result: WhatIfRecord, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the answer for each gang, the harm to others, the other effects, and what to try next."""
     changed, caveats = result.comparison, None if verbose else _SHOWN
     if first_line := _first_line(result):
@@ -50,7 +48,7 @@ def what_if_document(result: WhatIf, *, verbose: bool = False) -> Iterator[Block
     yield release_line(result.release)
 
 
-def _first_line(result: WhatIf) -> str:
+def _first_line(result: WhatIfRecord) -> str:
     supposed = f"If you {', and '.join(result.supposed)}" if result.supposed else ""
     if not result.loops:
         return f"{supposed}:" if supposed else ""
@@ -58,7 +56,7 @@ def _first_line(result: WhatIf) -> str:
     return f"{opening} {'are' if result.loops[1:] else 'is'} {loops_clause(result.loops)}."
 
 
-def _answers(result: WhatIf, verbose: bool) -> Iterator[Block]:
+def _answers(result: WhatIfRecord, verbose: bool) -> Iterator[Block]:
     """Yield first the gangs that do not start. A cause that has been given is only referred to."""
     checks = result.comparison.after.checks if result.comparison else ()
     may_starve = {
@@ -80,7 +78,7 @@ def _answers(result: WhatIf, verbose: bool) -> Iterator[Block]:
         yield Hint(more, command="--verbose lists all", python="rows has them all")
 
 
-def _harms(result: WhatIf, verbose: bool) -> Iterator[str]:
+def _harms(result: WhatIfRecord, verbose: bool) -> Iterator[str]:
     harms = (
         (result.refusing_budgets, "The drain may not finish: PodDisruptionBudget {} refuse{s} an eviction."),
         (result.delaying_budgets, "PodDisruptionBudget {} make{s} the drain wait until replacements are ready."),
@@ -95,7 +93,7 @@ def _harms(result: WhatIf, verbose: bool) -> Iterator[str]:
             yield text.format(series(names, len(names) if verbose else _SHOWN), s="" if names[1:] else "s")
 
 
-def _needs_help(result: WhatIf) -> bool:
+def _needs_help(result: WhatIfRecord) -> bool:
     """Return whether a gang may never start, or the change makes something worse."""
     pending = (each.diagnosis for each in result.gangs if each.diagnosis)
     is_worse = bool(result.comparison and result.comparison.regressions)

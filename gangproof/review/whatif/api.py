@@ -29,7 +29,8 @@ from gangproof.review.whatif.durations import Durations
 from gangproof.review.whatif.gangs import answers_now, delayed_gangs, lost_victims, with_moves, with_timing
 from gangproof.review.whatif.missed_losses import with_missed_losses
 from gangproof.review.whatif.moved_pods import with_order_caveats
-from gangproof.review.whatif.result import GangAnswer, WhatIf
+from gangproof.review.whatif.record import GangAnswer
+from gangproof.review.whatif.result import WhatIf
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text

@@ -17,7 +17,7 @@ from gangproof.analysis.verification.budget import Budget, time_left
 from gangproof.review.fixes.forecast import Forecast
 from gangproof.review.whatif.changes import Changed
 from gangproof.review.whatif.durations import Durations
-from gangproof.review.whatif.result import GangAnswer, Moves, Victim, may_start_now
+from gangproof.review.whatif.record import GangAnswer, Moves, Victim, may_start_now
 from gangproof.review.whatif.timing import Timing
 from reference.cluster import Caveat, Cluster, GangState, Placement, Reason, ReasonCode
 from reference.dynamics import Model

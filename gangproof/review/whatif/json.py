@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each
@@ -12,11 +11,9 @@ from gangproof.placements.compare.stranding_json import ADVISED_PLAN
 from gangproof.placements.json import MOVE
 from gangproof.placements.wording.placement import VALIDATION_KEY
 from gangproof.review.change import Change
+from gangproof.review.whatif.record import GangAnswer, WhatIfRecord
 from gangproof.review.whatif.timing import StartTime
 from reference.cluster import ReasonCode
-
-if TYPE_CHECKING:
-    from gangproof.review.whatif.result import GangAnswer, WhatIf
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +38,7 @@ def _code(answer: GangAnswer) -> ReasonCode | None:
     return answer.diagnosis.reason.code if answer.diagnosis else None
 
 
-def _changes(result: WhatIf) -> Sequence[Change]:
+def _changes(result: WhatIfRecord) -> Sequence[Change]:
     return (*result.comparison.effects, *result.comparison.settings) if result.comparison else ()
 
 

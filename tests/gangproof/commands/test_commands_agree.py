@@ -13,7 +13,7 @@ from gangproof.review.problems import problems
 from gangproof.review.snapshots import Snapshot
 from gangproof.review.snapshots.collect import collected_kinds
 from gangproof.review.snapshots.redact import redacting
-from gangproof.review.whatif.result import may_start_now
+from gangproof.review.whatif.record import may_start_now
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, TAKEN_AT, generated
 from tests.helpers.gangproof.review_objects import written
 from tests.helpers.gangproof.step_clock import step_clock

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.output.document import Block, Bullets, Code, Details, Duration, Lines, Section, Table, Timed
 from gangproof.placements.compare.answer.gap import bound_text, objectives_text
@@ -16,6 +16,7 @@ from gangproof.placements.compare.answer.pictures import key_of, repacked_name
 from gangproof.placements.compare.answer.questions import explained_policies
 from gangproof.placements.compare.answer.regrets import adds_to_losses, phase_noun, regret_lines
 from gangproof.placements.compare.answer.table import loss_table, objective_table, optima
+from gangproof.placements.compare.record import ComparisonRecord
 from gangproof.placements.wording.amounts import show_limit
 from gangproof.placements.wording.nodes import folded_nodes, node_figure, node_table
 from gangproof.placements.wording.placement import incomplete_gangs
@@ -27,9 +28,6 @@ from reference.errors import series
 from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.results import PolicyResult
 
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import ComparisonReport
-
 WEIGHT: Final = "The weight is the value of the gangs that start. Each counts 1, unless the input gives it another."
 GAP: Final = (
     "The solver proves a bound that no placement can beat. "
@@ -38,7 +36,7 @@ GAP: Final = (
 _BETWEEN_CLAUSES: Final = re.compile(r"; (?![^(]*\))")
 
 
-def details(report: ComparisonReport, *, verbose: bool) -> Iterator[Block]:
+def details(report: ComparisonRecord, *, verbose: bool) -> Iterator[Block]:
     """Yield the evidence. Without ``verbose`` it is folded away, so that a terminal does not show it."""
     first = report.comparison.policies[0]
     parts: dict[str, Callable[[], Iterable[Block]]] = {
@@ -53,7 +51,7 @@ def details(report: ComparisonReport, *, verbose: bool) -> Iterator[Block]:
     yield Details("The running jobs on each node", lambda: [_running_table(report)])
 
 
-def _measures(report: ComparisonReport, *, is_view: bool) -> Iterator[Block]:
+def _measures(report: ComparisonRecord, *, is_view: bool) -> Iterator[Block]:
     if len(report.comparison.policies) > 1:
         yield loss_table(report)
     for result in explained_policies(report):
@@ -69,14 +67,14 @@ def _measures(report: ComparisonReport, *, is_view: bool) -> Iterator[Block]:
     yield _unplaceable_table(report)
 
 
-def _title_of_moves(report: ComparisonReport) -> str:
+def _title_of_moves(report: ComparisonRecord) -> str:
     if report.is_of_slurm:
         return "The jobs to requeue, and the commands"
     has_commands = any(plan.commands for plan in report.plans.values())
     return "The pods to move, and the commands" if has_commands else "The pods to move"
 
 
-def _running_table(report: ComparisonReport) -> Table:
+def _running_table(report: ComparisonRecord) -> Table:
     jobs = running_jobs(report.cluster, Placement((), ()))
     rows = [
         (node.name, ", ".join(f"{job} x {pods}" for job, pods in jobs[node.name].items()))
@@ -86,7 +84,7 @@ def _running_table(report: ComparisonReport) -> Table:
     return Table(["node", "running pods"], rows, may_be_cut=True)
 
 
-def _all_moves(report: ComparisonReport) -> Iterator[Block]:
+def _all_moves(report: ComparisonRecord) -> Iterator[Block]:
     """Yield the moves of each policy. Equal ones come once."""
     results = report.comparison.policies
     moves = [list(plan_details(report.plans.get(result.name))) or _solvers_moves(report, result) for result in results]
@@ -98,7 +96,7 @@ def _all_moves(report: ComparisonReport) -> Iterator[Block]:
             yield from own
 
 
-def _solvers_moves(report: ComparisonReport, result: PolicyResult) -> list[Block]:
+def _solvers_moves(report: ComparisonRecord, result: PolicyResult) -> list[Block]:
     """Return the moves that make room for a stranded gang, or else for those that the optimum would add."""
     of_optimum = report.comparison.moves if result is report.comparison.policies[0] else None
     plan = (result.stranding.requeues or result.stranding.plan) if result.stranding else of_optimum
@@ -128,7 +126,7 @@ def _requeue_commands(jobs: Sequence[str], gangs: Sequence[str]) -> list[Block]:
     ]
 
 
-def _unplaceable_table(report: ComparisonReport) -> Table:
+def _unplaceable_table(report: ComparisonRecord) -> Table:
     """Return the gangs that do not fit beside the running pods even alone, with one row for each cause."""
     gangs: dict[str, list[str]] = {}
     for name, cause in report.unplaceable.items():
@@ -137,7 +135,7 @@ def _unplaceable_table(report: ComparisonReport) -> Table:
     return Table(["does not fit even alone", "cause"], rows, may_be_cut=True)
 
 
-def _solver_sentences(report: ComparisonReport, *, is_view: bool) -> Iterator[Block]:
+def _solver_sentences(report: ComparisonRecord, *, is_view: bool) -> Iterator[Block]:
     """Yield how each policy stands against the bound, and what the solver has proved."""
     with_times = not is_view
     comparison = report.comparison
@@ -163,7 +161,7 @@ def _solver_sentences(report: ComparisonReport, *, is_view: bool) -> Iterator[Bl
             yield f"With {option}, the optimum may start more gangs."
 
 
-def _smallest_case(report: ComparisonReport) -> Iterator[Block]:
+def _smallest_case(report: ComparisonRecord) -> Iterator[Block]:
     if (witness := report.comparison.smallest_case) is None:
         if any(result.gap for result in report.comparison.policies):
             yield f"No smallest case: {report.comparison.witness_note}."
@@ -188,7 +186,7 @@ def _smallest_case(report: ComparisonReport) -> Iterator[Block]:
     yield folded_nodes(placements)
 
 
-def new_pods(report: ComparisonReport, result: PolicyResult) -> Block:
+def new_pods(report: ComparisonRecord, result: PolicyResult) -> Block:
     """Return the new pods on each node under a policy, with better packing if that is not optimal, and at best."""
     best = report.comparison.shown_beside(result).placement
     placements = {result.name: result.placement}

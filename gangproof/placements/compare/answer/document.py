@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.output.answer import first_that_fits
 from gangproof.output.document import Block, Details, Heading, Headline, Lines
@@ -22,12 +22,10 @@ from gangproof.placements.compare.answer.table import (
     row_name,
     with_equal_rows_merged,
 )
+from gangproof.placements.compare.record import ComparisonRecord
 from gangproof.placements.wording.placement import release_line, validation_line
 from gangproof.runtime.english import counted
 from reference.errors import series
-
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import ComparisonReport
 
 MAX_LINES: Final = 25
 _MAX_WARNING_LINES: Final = 3
@@ -36,7 +34,7 @@ _COLUMNS: Final = "Each row has what a placement starts, and the nodes that get 
 
 
 def comparison_document(
-    report: ComparisonReport, *, with_placements: bool = False, verbose: bool = False, is_view: bool = False
+    report: ComparisonRecord, *, with_placements: bool = False, verbose: bool = False, is_view: bool = False
 ) -> Iterator[Block]:
     """Yield the answers, the table and the notes. Only a terminal without ``verbose`` gets a shortened text."""
     if verbose or is_view:
@@ -52,7 +50,7 @@ def comparison_document(
         yield from (new_pods(report, policy) for policy in report.comparison.policies)
 
 
-def shown_warnings(report: ComparisonReport, *, verbose: bool = False) -> list[str]:
+def shown_warnings(report: ComparisonRecord, *, verbose: bool = False) -> list[str]:
     """Return the warnings that go with the text, which has the caveats itself.
 
     None of a table is left out, because each names rows or columns that the answer ignores.
@@ -71,7 +69,7 @@ def _warning_lines(warnings: list[str]) -> int:
     return len(to_text([Lines([f"warning: {warning}" for warning in warnings])]).splitlines())
 
 
-def _ever_shorter(report: ComparisonReport) -> Iterator[Iterator[Block]]:
+def _ever_shorter(report: ComparisonRecord) -> Iterator[Iterator[Block]]:
     for caveats in range(_MAX_CAVEATS, 1, -1):
         yield _screen(report, caveats)
     for caveats in (1, 0):
@@ -81,7 +79,7 @@ def _ever_shorter(report: ComparisonReport) -> Iterator[Iterator[Block]]:
 
 
 def _screen(
-    report: ComparisonReport,
+    report: ComparisonRecord,
     caveats: int | None,
     *,
     brief_notes: bool = False,

@@ -6,18 +6,16 @@ import shlex
 import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from gangproof.output.document import Block, Bullets, Code, Labelled, Medium, Only
 from gangproof.output.text import WIDTH
+from gangproof.placements.compare.record import Compared
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Cluster
 from reference.errors import series
 from solver_placement.comparison.regrets import Regret
 from solver_placement.comparison.results import PolicyResult
-
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import Compared
 
 _OPTION_INDENT: Final = "    "
 

@@ -4,21 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
-from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Table
 from gangproof.output.text import percent
+from gangproof.placements.compare.record import ComparisonRecord
 from reference.cluster import PODS
 from reference.cluster.amounts import resource_name
 from reference.placement_metrics import PlacementMetrics, idle_resources
 from reference.validate.evictions import after_evictions
 from solver_placement.comparison.scarce_resource import GPU, amount_of
 
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import ComparisonReport
 
-
-def metrics_tables(report: ComparisonReport) -> Iterator[Table]:
+def metrics_tables(report: ComparisonRecord) -> Iterator[Table]:
     """Yield the allocation, fairness, and idle and fragmented GPUs of each placement."""
     comparison, system = report.comparison, report.snapshot.system
     rows = [(p.name, p.metrics) for p in comparison.policies if p.metrics is not None]
@@ -34,7 +31,7 @@ def metrics_tables(report: ComparisonReport) -> Iterator[Table]:
         yield _gpu_table(report, rows)
 
 
-def _gpu_table(report: ComparisonReport, rows: Sequence[tuple[str, PlacementMetrics]]) -> Table:
+def _gpu_table(report: ComparisonRecord, rows: Sequence[tuple[str, PlacementMetrics]]) -> Table:
     """As everywhere in the answer, a GPU is idle only if a waiting gang may use its node, and no pod holds it."""
     comparison = report.comparison
     idle = {result.name: amount_of(GPU, result.idle) for result in comparison.policies}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from gangproof.output.text import percent
 from gangproof.placements.compare.answer.finding import Subject, verb
@@ -16,14 +16,12 @@ from gangproof.placements.compare.answer.gap import (
 )
 from gangproof.placements.compare.answer.regrets import amount_in_phase
 from gangproof.placements.compare.dropped_rules import DroppedRule
+from gangproof.placements.compare.record import Compared, ComparisonRecord
 from gangproof.placements.wording.placement import caveat_lines, doubts_first
 from gangproof.runtime.english import counted
 from reference.cluster import Caveat
 from reference.cluster.features import Feature
 from reference.errors import one_line, series
-
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import Compared, ComparisonReport
 
 
 class Note(NamedTuple):
@@ -86,7 +84,7 @@ def _unproved(subject: Subject) -> Iterator[Note]:
         yield Note(f"Not proved: {'; '.join(clauses)}. {advice}", f"Not proved: {series(questions)}. {advice}")
 
 
-def shown_caveats(report: ComparisonReport) -> list[Caveat]:
+def shown_caveats(report: ComparisonRecord) -> list[Caveat]:
     """Return the caveats that no note repeats. Those that can change an answer come first."""
     dropped = set(map(_subject, report.dropped_rules))
     return doubts_first([caveat for caveat in report.caveats if caveat.subject not in dropped])

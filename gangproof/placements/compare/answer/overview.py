@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
 from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, answer, worth_an_answer
+from gangproof.placements.compare.record import Compared
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.runtime.english import counted
 from reference.errors import series
 from solver_placement.comparison.results import PolicyResult
-
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import Compared
 
 _MAX_NAMES: Final = 3
 _MAX_CHANGES: Final = 6

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Details, Figure
 from gangproof.placements.compare.answer.finding import Subject
 from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, answer, explained_policies
 from gangproof.placements.compare.answer.table import optima
+from gangproof.placements.compare.record import ComparisonRecord
 from gangproof.placements.figures.key import Key
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
 from gangproof.runtime.english import counted
@@ -21,11 +21,8 @@ from reference.cluster import Placement
 from solver_placement.comparison.regrets import Regret
 from solver_placement.comparison.results import PolicyResult
 
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import ComparisonReport
 
-
-def key_of(report: ComparisonReport) -> Key:
+def key_of(report: ComparisonRecord) -> Key:
     """Return the key that marks the lost gangs, and those whose placement is to blame."""
     marked: list[str] = []
     for result in explained_policies(report):
@@ -47,7 +44,7 @@ def _lost_gangs(result: PolicyResult) -> list[str]:
     return [*stranded, *result.losses.decisions, *result.losses.packing.gangs, *result.losses.passed_over]
 
 
-def picture_of_loss(report: ComparisonReport, result: PolicyResult, decision: Regret | None) -> list[Block]:
+def picture_of_loss(report: ComparisonRecord, result: PolicyResult, decision: Regret | None) -> list[Block]:
     """Return the moves for a stranded gang, or else the policy's placement beside one that avoids the loss.
 
     ``decision`` is the one that the answer blames.
@@ -74,7 +71,7 @@ def _has_better_decision(placement: Placement, decision: Regret) -> bool:
 
 
 def _beside(
-    report: ComparisonReport, result: PolicyResult, name: str, better: Placement, nodes: list[str] | None = None
+    report: ComparisonRecord, result: PolicyResult, name: str, better: Placement, nodes: list[str] | None = None
 ) -> list[Block]:
     """Return a figure of both placements that includes these ``nodes``, and the table of all nodes."""
     placements = {result.name: result.placement, name: better}
@@ -94,7 +91,7 @@ def repacked_name(result: PolicyResult) -> str:
     return "better packing" if losses.packing.gangs else f"better packing, up to {losses.passed_over[0]}"
 
 
-def _figure_of_moves(report: ComparisonReport, result: PolicyResult) -> Figure | None:
+def _figure_of_moves(report: ComparisonRecord, result: PolicyResult) -> Figure | None:
     """Draw the advised plan, or else the room that the solver has found."""
     if (stranding := result.stranding) is None:
         return None
@@ -116,7 +113,7 @@ def _figure_of_moves(report: ComparisonReport, result: PolicyResult) -> Figure |
     return Figure("The nodes that the moves change, before and after", draw, caption)
 
 
-def picture_of_optima(report: ComparisonReport) -> Iterator[Block]:
+def picture_of_optima(report: ComparisonRecord) -> Iterator[Block]:
     """Yield each optimum beside the policies that are measured against it. Of many, only the first is drawn."""
     results = report.comparison.policies
     shown = results if len(results) <= MAX_EXPLAINED_POLICIES else results[:1]
@@ -129,7 +126,7 @@ def picture_of_optima(report: ComparisonReport) -> Iterator[Block]:
             yield folded_nodes(placements)
 
 
-def picture_of_gaps(report: ComparisonReport) -> Figure:
+def picture_of_gaps(report: ComparisonRecord) -> Figure:
     """Return a bar for each valid placement."""
 
     def draw() -> str:

@@ -7,7 +7,7 @@ the waiting ones. Only if there is no such loss does it turn to the next measure
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
 from gangproof.placements.compare.answer.gap import (
@@ -21,6 +21,7 @@ from gangproof.placements.compare.answer.losses import held_back_text, loss_rang
 from gangproof.placements.compare.answer.regrets import amount_in_phase, decision_text, regret_text
 from gangproof.placements.compare.answer.settings import setting_change
 from gangproof.placements.compare.answer.stranded import deficit_text, requeue_text, stranded_finding
+from gangproof.placements.compare.record import Compared
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.runtime.english import counted
 from reference.cluster import ReasonCode
@@ -29,9 +30,6 @@ from reference.framework.registry import is_external
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
 from solver_placement.comparison.losses import Losses, PackingLoss
 from solver_placement.comparison.results import PolicyResult
-
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import Compared
 
 MAX_EXPLAINED_POLICIES: Final = 3
 _EXPLAIN_PENDING: Final = "`gangproof explain-pending` shows what would start a gang."

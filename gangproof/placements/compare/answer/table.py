@@ -5,13 +5,14 @@ from __future__ import annotations
 import itertools
 import operator
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.inputs.about import DESIGN, DESIGN_POLICY
 from gangproof.output.document import Table
 from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import loss_range
 from gangproof.placements.compare.answer.regrets import phase_noun
+from gangproof.placements.compare.record import ComparisonRecord
 from gangproof.placements.compare.rows import amount_started
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.runtime.english import counted
@@ -22,24 +23,21 @@ from solver_placement.comparison.results import PolicyResult
 from solver_placement.comparison.yardstick import ObjectiveGap
 from solver_placement.objectives.amount import AMOUNT, counted_resource
 
-if TYPE_CHECKING:
-    from gangproof.placements.compare.result import ComparisonReport
-
 _MANY_POLICIES: Final = 8
 
 
-def row_name(report: ComparisonReport, result: PolicyResult) -> str:
+def row_name(report: ComparisonRecord, result: PolicyResult) -> str:
     """Return the name of a policy. YuniKorn's design must not be taken for a release."""
     run = report.runs.get(result.name)
     return f"{result.name} ({DESIGN})" if run and run.policy == DESIGN_POLICY else result.name
 
 
-def has_weights(report: ComparisonReport) -> bool:
+def has_weights(report: ComparisonRecord) -> bool:
     """Return whether the weight says more than the number of gangs."""
     return any(gang.weight != 1 for gang in report.cluster.applications)
 
 
-def placement_table(report: ComparisonReport) -> Table:
+def placement_table(report: ComparisonRecord) -> Table:
     """Return what each placement starts. The gap is always that of the first objective which has one."""
     first, *_ = results = report.comparison.policies
     resource = report.resource
@@ -82,7 +80,7 @@ def with_equal_rows_merged(plain: Table, policies: int) -> Table:
     return Table([*plain.head[1:], "policies"], rows)
 
 
-def optima(report: ComparisonReport) -> Iterator[tuple[str, PolicyResult, Solution]]:
+def optima(report: ComparisonRecord) -> Iterator[tuple[str, PolicyResult, Solution]]:
     """Yield the name of each optimum, and the first policy that is measured against it."""
     first, *others = report.comparison.policies
     for result in (first, *(other for other in others if other.own_optimum)):
@@ -125,12 +123,12 @@ def _counted_in(phase: Phase, admitted: str) -> str:
     return admitted if phase.name == "admission" else phase_noun(phase.name)
 
 
-def optimum_remark(report: ComparisonReport, *, is_view: bool = False) -> str:
+def optimum_remark(report: ComparisonRecord, *, is_view: bool = False) -> str:
     """Say why the optimum's row differs from those of the policies."""
     return " ".join(filter(None, [_other_gangs_remark(report), _smaller_amount_remark(report, is_view=is_view)]))
 
 
-def _smaller_amount_remark(report: ComparisonReport, *, is_view: bool) -> str:
+def _smaller_amount_remark(report: ComparisonRecord, *, is_view: bool) -> str:
     """Without this, a policy that starts more GPUs than the row ``optimal`` would look like a fault."""
     if AMOUNT in report.objectives:
         return ""
@@ -144,7 +142,7 @@ def _smaller_amount_remark(report: ComparisonReport, *, is_view: bool) -> str:
     return ""
 
 
-def _other_gangs_remark(report: ComparisonReport) -> str:
+def _other_gangs_remark(report: ComparisonRecord) -> str:
     """Say why the optimum's row differs from the first, if it starts other gangs instead of the policy's."""
     first = report.comparison.policies[0]
     best = report.comparison.solution.placement
@@ -157,7 +155,7 @@ def _other_gangs_remark(report: ComparisonReport) -> str:
     return f"The optimum starts no more gangs, but other ones that are better in {aim}."
 
 
-def loss_table(report: ComparisonReport) -> Table:
+def loss_table(report: ComparisonRecord) -> Table:
     """Return the losses of several policies side by side."""
     rows = []
     for result in report.comparison.policies:
@@ -173,7 +171,7 @@ def loss_table(report: ComparisonReport) -> Table:
     return Table([head[0], *head[2:]], [[row[0], *row[2:]] for row in rows])
 
 
-def objective_table(report: ComparisonReport) -> Table:
+def objective_table(report: ComparisonRecord) -> Table:
     """Return each policy's value in each objective, beside that of the optimum and the solver's bound."""
 
     def figures(own: ObjectiveGap) -> list[object]:

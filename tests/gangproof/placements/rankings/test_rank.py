@@ -15,7 +15,8 @@ from hypothesis import given, settings
 import gangproof
 from gangproof import Application, Cluster, Node, Placement, Queue, QueueTree, Resources, TaskGroup, TopologyConstraint
 from gangproof.cli import run
-from gangproof.placements.rankings.result import RankedPolicy, Ranking, SampleLoss, with_ranks
+from gangproof.placements.rankings.record import RankedPolicy, SampleLoss
+from gangproof.placements.rankings.result import Ranking, with_ranks
 from reference.cluster import Constraints, Operator, Requirement, RunningPod
 from reference.cluster.features import Feature
 from reference.cluster.neighbours import InterPodConstraints, PodAffinityTerm

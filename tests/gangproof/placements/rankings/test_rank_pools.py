@@ -11,7 +11,8 @@ import gangproof
 from gangproof import Application, Cluster, Constraints, Node, Queue, QueueTree, Requirement, Resources, TaskGroup
 from gangproof.placements.rankings.advice import advised, shown_policies
 from gangproof.placements.rankings.drawing import Drawer
-from gangproof.placements.rankings.result import RankedPolicy, Ranking, SampleLoss, with_ranks
+from gangproof.placements.rankings.record import RankedPolicy, SampleLoss
+from gangproof.placements.rankings.result import Ranking, with_ranks
 from reference.cluster import Settings
 from reference.cluster.settings.kueue import FlavorQuota, KueueSettings, QueueSpec, ResourceFlavor, ResourceGroup
 from tests.helpers.gangproof.answers import printed
