@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from dataclasses import replace
 from fractions import Fraction
 from typing import Final
 
-from gangproof.placements.rankings.record import RankedPolicy, RankingRecord
-from reference.simulation.estimates import Estimate
+from gangproof.placements.rankings.record import RankedPolicy, RankingRecord, is_clearly_positive
 
 _PACKING: Final = re.compile(r"\+pack(-gpus|-strong|-no-spread)*$")
 _MANY_COPIES: Final = 5
@@ -54,9 +52,3 @@ def shown_policies(ranking: RankingRecord) -> list[RankedPolicy]:
     }
     advice = advised(ranking)
     return [policy for policy in ranking.policies if policy is advice or policy.name not in hidden]
-
-
-def is_clearly_positive(differences: Sequence[Fraction]) -> bool:
-    """Return whether the 95 % interval of the mean is above zero."""
-    estimate = Estimate.of(differences)
-    return estimate.margin is not None and estimate.mean > estimate.margin

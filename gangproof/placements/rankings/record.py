@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import Literal
@@ -12,7 +12,6 @@ from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import in_whole_units
 from gangproof.output.rows import Row
 from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut
-from gangproof.placements.rankings.advice import is_clearly_positive
 from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster
 from reference.simulation.estimates import Estimate
@@ -156,3 +155,9 @@ class RankingRecord(AboutCluster):
             for policy in self.policies
             for number, sample in enumerate(policy.samples, 1)
         ]
+
+
+def is_clearly_positive(differences: Sequence[Fraction]) -> bool:
+    """Return whether the 95 % interval of the mean is above zero."""
+    estimate = Estimate.of(differences)
+    return estimate.margin is not None and estimate.mean > estimate.margin
