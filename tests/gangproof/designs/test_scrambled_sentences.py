@@ -1,0 +1,108 @@
+"""No answer about a spec depends on the wording of our own sentences."""
+
+import pytest
+
+from tests.helpers.scrambling import run_commands
+
+SPECS = '''
+from model.language import Machine, implies, require, when
+
+
+def counter(limit: int = 2, start: int = 0):
+    """With limit=1, the when block is never entered, and the goal is not reached."""
+    m = Machine("counter")
+    count = m.scalar("count", range(4), init=start)
+    is_done = m.scalar("is_done", bool, init=False)
+
+    @m.action
+    def add():
+        require(count < limit)
+        with when(count == 1):
+            is_done.next = True
+        count.next += 1
+
+    @m.terminal
+    def full():
+        return count >= limit
+
+    @m.sometimes
+    def finishes():
+        return is_done
+
+    @m.always
+    def ends_late():
+        return implies(is_done, count >= 2)
+
+    @m.always
+    def says_nothing():
+        return count + 1 > count
+
+    return m
+
+
+def mistaken(limit: int = 2):
+    m = Machine("counter")
+    count = m.scalar("count", range(4), init=0)
+
+    @m.action
+    def add():
+        require(count < limit)
+        count.next += 1
+
+    @m.action
+    def reset():
+        count.next = 0
+
+    def forgotten():
+        require(count > 0)
+        count.next -= 1
+
+    @m.always
+    def is_small():
+        return count <= limit
+
+    return m
+'''
+KEPT: list[str] = []
+"""Constants that look like sentences, but are code or a part of a stored file."""
+
+OWN = [
+    "check counters.py:counter limit=1",
+    "check counters.py:counter limit=1..2",
+    "check counters.py:counter limit=1..4",
+    "check counters.py:mistaken",
+    "prove counters.py:counter",
+    "diff counters.py:mistaken counters.py:counter",
+    "check gang --max-states 5",
+    "explain gang --state false",
+]
+BUNDLED = [
+    "check reservation",
+    "check yunikorn",
+    "check volcano",
+    "check kubernetes",
+    "check ray",
+    "check kueue",
+    "check predicate_cache",
+    "check reservation --scopes",
+    "check gang --draws 10",
+    "prove gang",
+    "prove gang --any",
+    "diff gang gang",
+    "mutants gang",
+]
+
+
+@pytest.mark.parametrize(
+    "commands",
+    [
+        pytest.param(OWN, marks=pytest.mark.extended, id="own"),
+        pytest.param(BUNDLED, marks=pytest.mark.slow, id="bundled"),
+    ],
+)
+def test_scrambled_sentences_change_no_answer(commands, tmp_path):
+    (tmp_path / "counters.py").write_text(SPECS)
+    commands = [f"{command} --json" for command in commands]
+    plain = run_commands(commands, is_scrambled=False, cwd=tmp_path)
+    assert all(output.status in (0, 1, 3, 4) for output in plain)
+    assert run_commands(commands, is_scrambled=True, kept=KEPT, cwd=tmp_path) == plain
