@@ -36,6 +36,7 @@ from gangproof.designs.drivers.hypothesis_settings import fuzz_with_settings
 from gangproof.designs.drivers.result import FuzzedDriver
 from gangproof.designs.prove.proof_text import caution_text
 from gangproof.runtime.arguments import fields_of, value_text
+from gangproof.runtime.diagnostic import first_doubt
 from gangproof.runtime.signatures import signature_of
 from model.explain.evidence import with_evidence
 from model.explore import explore
@@ -43,7 +44,7 @@ from model.language import Machine
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import NO_FAULT
 from model.parameters.ranges.between import is_range
-from model.results.doubts import earned, first_doubt
+from model.results.doubts import earned
 from model.results.leading import leading_violation
 from model.results.main_properties import main_properties
 from model.results.trace import Value

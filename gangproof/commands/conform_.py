@@ -57,5 +57,5 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
     instance = Instance.parse(spec, parameters)
     result = gangproof.conform(instance, log, **options)
     print_result(result, as_json, show_run=show_run)
-    reports.write(lambda: of_conformance(" ".join(instance.words), log, result.machine, result))
+    reports.write(lambda: of_conformance(" ".join(instance.arguments), log, result.machine, result))
     return result.exit_status

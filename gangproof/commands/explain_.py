@@ -46,7 +46,7 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, **options: An
         and (name := options["property"] or next(iter(names), None))
     ):
         check_properties(instance.machine, [name])
-        check = shlex.join(["gangproof", "check", *instance.words, "--only", name])
+        check = shlex.join(["gangproof", "check", *instance.arguments, "--only", name])
         raise click.UsageError(f"explain needs --state or --action. For the verdict of a property, run {check}")
     result = gangproof.explain(instance.given(parameters), **options)
     print_result(result, as_json)

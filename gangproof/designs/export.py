@@ -108,7 +108,7 @@ def state_graph(machine: Spec, max_states: int = MAX_STATES, **parameters: objec
 def _title(spec: Spec, built: Machine) -> tuple[str, str]:
     if not isinstance(spec, Instance):
         return built.name, built.doc or built.name
-    return " ".join(spec.words), built.doc or (spec.written.__doc__ or built.name).strip().splitlines()[0]
+    return " ".join(spec.arguments), built.doc or (spec.written.__doc__ or built.name).strip().splitlines()[0]
 
 
 def _tla(built: Machine, output: Path | None) -> Exported:

@@ -17,11 +17,11 @@ def guard_blocks(enabling: Enabling, place: str) -> Iterator[Block]:
             failing += [Fact(line.depth, line.text) for line in guard.lines]
             failing.append(Fact(1, f"({guard.at} requires {guard.requirement})"))
     verdict = f"enabled {place}." if enabling.enabled else f"blocked {place} by"
-    opening: list[Block] = [Section(f"{enabling.call} is {verdict}", [Facts(failing)])]
+    first_lines: list[Block] = [Section(f"{enabling.call} is {verdict}", [Facts(failing)])]
     if enabling.choices is not None:
         able, of = enabling.choices
-        opening.append(f"It is enabled for {able or 'none'} of the {of} values of its choices.")
-    yield Lines(opening)
+        first_lines.append(f"It is enabled for {able or 'none'} of the {of} values of its choices.")
+    yield Lines(first_lines)
     if holding := [Fact(0, guard.requirement) for guard in enabling.guards if guard.holds]:
         yield Section("Guards that hold:", [Facts(holding)])
     yield Lines([f"State: {'; '.join(summary(enabling.state))}"])

@@ -11,7 +11,7 @@ from gangproof.designs.specs import Instance
 from gangproof.runtime.arguments import value_text
 from gangproof.runtime.errors import UserError
 from model.language.terms.parameters import takes_any_keyword
-from model.results.claimed import Claimed, Search
+from model.results.claimed import Claimed, SearchElsewhere
 from model.results.main_properties import provable, theorem_of, why_unprovable
 from model.results.proof import Proof
 from model.results.verdict import Verdict
@@ -51,7 +51,7 @@ def command_for_any_values(instance: Instance, only: Sequence[str]) -> str:
     if not isinstance(instance.spec, str):
         return "any_values=True"
     selection = ["--only", ",".join(only)] if only else []
-    return shlex.join(["gangproof", "prove", *instance.words, "--any", *selection])
+    return shlex.join(["gangproof", "prove", *instance.arguments, "--any", *selection])
 
 
 def command_for_draws(instance: Instance, only: Sequence[str], draws: int) -> str:
@@ -94,7 +94,7 @@ def trace_commands(spec: object, verdict: Verdict) -> dict[str, str]:
     return commands
 
 
-def _command(instance: Instance, opened: Mapping[str, object], search: Search, name: str) -> str:
+def _command(instance: Instance, opened: Mapping[str, object], search: SearchElsewhere, name: str) -> str:
     values = {**instance.values, **opened, **search.parameters}
     verb, options = "check", {} if search.is_complete else {"max_states": search.states}
     if search.walks:
@@ -114,10 +114,10 @@ def _call(verb: str, instance: Instance, values: Mapping[str, object], options: 
     if not isinstance(instance.spec, str):
         keywords = [f"{key}={python_text(value)}" for key, value in {**values, **options}.items()]
         return f"gangproof.{verb}({', '.join([instance.name, *keywords])})"
-    words = ["gangproof", verb, instance.name, *(f"{key}={value_text(value)}" for key, value in values.items())]
+    arguments = ["gangproof", verb, instance.name, *(f"{key}={value_text(value)}" for key, value in values.items())]
     for option, value in options.items():
-        words += [f"--{option.replace('_', '-')}", str(value)]
-    return shlex.join(words)
+        arguments += [f"--{option.replace('_', '-')}", str(value)]
+    return shlex.join(arguments)
 
 
 def python_text(value: object) -> str:

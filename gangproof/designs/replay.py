@@ -13,7 +13,7 @@ from typing import Any, Literal
 from gangproof.designs.blocks import spec_line
 from gangproof.designs.guards import guard_blocks
 from gangproof.designs.json import steps_json
-from gangproof.designs.specs import Instance, Spec, command_words, current_machine, header, takes_parameters
+from gangproof.designs.specs import Instance, Spec, command_arguments, current_machine, header, takes_parameters
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Heading, Headline
 from gangproof.runtime.arguments import StrPath, fields_of
@@ -117,11 +117,11 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
     except FileError as error:
         if not may_be_old:
             raise
-        raise NeedsMigration(file, str(error), command_words(spec)) from None
+        raise NeedsMigration(file, str(error), command_arguments(spec)) from None
     if result.problem is None:
         return result
     if may_be_old:
-        raise NeedsMigration(file, f"it is not a run of today's spec ({result.problem})", command_words(spec))
+        raise NeedsMigration(file, f"it is not a run of today's spec ({result.problem})", command_arguments(spec))
     if switches := {name: value for name, value in stored.items() if name in open_names and name not in sizes}:
         message = f"the trace was written with {format_values(switches)}; give that to replay it on the same design"
         warning = Diagnostic.note(ResultCode.OTHER_PARAMETERS, message)

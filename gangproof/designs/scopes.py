@@ -30,7 +30,7 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
     instance = instance_for(spec, "`scopes`")
     if are_required and not instance.machine.scopes:
         example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
-        raise UsageError(f"{' '.join(instance.words)} declares no scopes; a spec declares one with {example}")
+        raise UsageError(f"{' '.join(instance.arguments)} declares no scopes; a spec declares one with {example}")
     known = signature_of(instance.function).parameters
     found = [(DEFAULT_SCOPE, instance)]
     for scope in instance.machine.scopes:

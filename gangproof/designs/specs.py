@@ -124,9 +124,9 @@ def instance_for(spec: Spec, purpose: str) -> Instance:
     return spec
 
 
-def command_words(spec: Spec) -> list[str]:
+def command_arguments(spec: Spec) -> list[str]:
     """Return SPEC and its parameters for a command line, or nothing if only the user's program can build the spec."""
-    return spec.words if isinstance(spec, Instance) and isinstance(spec.spec, str) else []
+    return spec.arguments if isinstance(spec, Instance) and isinstance(spec.spec, str) else []
 
 
 def with_assumption(spec: Spec, assume: Condition | None) -> Spec:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from gangproof.output.document import Block, Hint
+from gangproof.runtime.diagnostic import first_doubt
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.results.basis import Basis
 from model.results.covered import Covered, in_sets
-from model.results.doubts import first_doubt
 from model.results.drawn import Draws
 from model.results.leading import traced_violations
 from model.results.main_properties import why_unprovable
@@ -180,13 +180,13 @@ def _why_vacuous(verdict: Verdict) -> str:
     trivial = [p.name for p in vacuous if p.basis is Basis.TRIVIAL]
     unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
     silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]
-    words = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
-    words += [f"never entered: the when block at {at}" for at in verdict.audit.never_entered or ()]
-    words += [f"checks nothing: {', '.join(trivial)}"] if trivial else []
-    words += [f"never reached: {', '.join(unreached)}"] if unreached else []
-    words += verdict.audit.loose_ends
-    words += [f"not exercised: {', '.join(silent)}"] if silent else []
-    return "; ".join(words)
+    clauses = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
+    clauses += [f"never entered: the when block at {at}" for at in verdict.audit.never_entered or ()]
+    clauses += [f"checks nothing: {', '.join(trivial)}"] if trivial else []
+    clauses += [f"never reached: {', '.join(unreached)}"] if unreached else []
+    clauses += verdict.audit.loose_ends
+    clauses += [f"not exercised: {', '.join(silent)}"] if silent else []
+    return "; ".join(clauses)
 
 
 def remarks(verdict: Verdict) -> Iterator[Block]:

@@ -43,7 +43,7 @@ class Layer:
 
 
 @dataclass(frozen=True, slots=True)
-class Steps:
+class LayerSteps:
     """Steps from candidates of a layer: ``rows`` (positions in the layer), ``instances`` and packed ``targets``."""
 
     rows: NDArray[np.int64]
@@ -84,12 +84,12 @@ class Builder:
         return Layer(self._first + start, states, columns[:, 0], columns[:, 1], columns[:, 2], columns[:, 3])
 
 
-def expand(stepper: Stepper, layer: Layer) -> Steps:
+def expand(stepper: Stepper, layer: Layer) -> LayerSteps:
     """All steps without a fault from the candidates of ``layer``."""
     found = stepper.successors(layer.states)
     rows = np.repeat(np.arange(len(layer)), found.counts)
     instances, targets = found.pick(np.arange(len(rows)))
-    return Steps(rows, instances.astype(np.int64), targets)
+    return LayerSteps(rows, instances.astype(np.int64), targets)
 
 
 class History:

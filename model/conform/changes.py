@@ -13,8 +13,8 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.conform.candidates import NO_STEP, Layer, Steps, both
-from model.conform.diverging import Place
+from model.conform.candidates import NO_STEP, Layer, LayerSteps, both
+from model.conform.diverging import DivergencePoint
 from model.conform.follower import Follower, Work
 from model.conform.log import Record, Told
 from model.language import Property
@@ -44,18 +44,18 @@ class Changes(Follower):
             if cell.variable.label in work.log.observed:
                 self._mask[field.word] |= np.uint64(field.mask)
 
-    def _quiet(self, layer: Layer, steps: Steps) -> NDArray[np.bool_]:
+    def _quiet(self, layer: Layer, steps: LayerSteps) -> NDArray[np.bool_]:
         """The steps that change no observed cell, and so need no record."""
         changed = (layer.states[steps.rows] ^ steps.targets) & self._mask
         return np.asarray(~changed.any(axis=1))
 
-    def after(self, layer: Layer, group: Sequence[Record]) -> Layer | Place:
+    def after(self, layer: Layer, group: Sequence[Record]) -> Layer | DivergencePoint:
         """The candidates after ``group``, the records between two gaps."""
         if group[0].forget or group[0].gap or group[0].end:
             return super().after(layer, group)
         self.checked += sum(r.says_something for r in group)
         buckets: list[_Bucket] = [{} for _ in range(len(group) + 1)]
-        reached = (layer, Steps(np.zeros(0, np.int64), np.zeros(0, np.int64), layer.states[:0]), 0)
+        reached = (layer, LayerSteps(np.zeros(0, np.int64), np.zeros(0, np.int64), layer.states[:0]), 0)
         for position in range(len(group)):
             if position:
                 if not buckets[position]:
@@ -81,7 +81,7 @@ class Changes(Follower):
         return self.history.keep(builder.layer())
 
     def _take_some(
-        self, closed: Layer, steps: Steps, window: Sequence[Record], world: int, after: Sequence[_Bucket]
+        self, closed: Layer, steps: LayerSteps, window: Sequence[Record], world: int, after: Sequence[_Bucket]
     ) -> None:
         """Add to ``after`` the candidates that consume one or more of the first records of ``window``."""
         here = np.flatnonzero(closed.worlds[steps.rows] == world)

@@ -8,10 +8,10 @@ from typing import Final
 from model.conform.answer import Broken, Conformance, Divergence, Ending
 from model.conform.candidates import BudgetSpent, Layer
 from model.conform.changes import Changes, stretches
-from model.conform.diverging import Place, Teller
+from model.conform.diverging import DivergencePoint, Teller
 from model.conform.follower import Follower, Limits, Work
 from model.conform.log import Log, Record, groups
-from model.conform.naming import Naming
+from model.conform.naming import LogNames
 from model.explore.codegen.native import Native
 from model.explore.packing import pack
 from model.language import Machine, Property
@@ -30,7 +30,7 @@ def conform(machine: Machine, log: Log, limits: Limits | None = None, progress: 
 
     Raises FileError for a name that the machine lacks, and SpecError if the machine cannot be compiled.
     """
-    naming = Naming(machine, log)
+    naming = LogNames(machine, log)
     program = pack(machine)
     work = Work(program, Native(program), Semantics(machine), naming, log, limits or Limits())
     return answer(work, progress)
@@ -64,7 +64,7 @@ class _Pass:
             layer = self._follower.initial()
             for group in self._groups:
                 place = self._follower.after(layer, group)
-                if isinstance(place, Place):
+                if isinstance(place, DivergencePoint):
                     return self._diverged(place, group)
                 layer = place
                 self._matched += len(group)
@@ -80,7 +80,7 @@ class _Pass:
         if self._progress is not None:
             self._progress(self._matched + more, len(self._records), candidates)
 
-    def _diverged(self, place: Place, group: Sequence[Record]) -> Conformance:
+    def _diverged(self, place: DivergencePoint, group: Sequence[Record]) -> Conformance:
         follower = self._follower
         before = self._groups[: next(i for i, g in enumerate(self._groups) if g is group)]
         if self._work.log.observed and place.matched:

@@ -9,11 +9,10 @@ from typing import Final
 import numpy as np
 
 from model.conform.answer import Divergence
-from model.conform.candidates import History, Layer, Steps
+from model.conform.candidates import History, Layer, LayerSteps
 from model.conform.log import Record
-from model.conform.matching import States
-from model.conform.matching import Steps as StepNumbers
-from model.conform.naming import Naming, World
+from model.conform.matching import States, StepMatcher
+from model.conform.naming import LogNames, World
 from model.explore.packing import PackedProgram
 from model.explore.walks.stepper import Packed
 from model.language.terms.types import SortType, domain_type
@@ -24,22 +23,22 @@ _MAX_STATES: Final = 200
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class DivergencePoint:
     """The point of divergence: its candidates, their observed steps, and the tied records, of which ``matched`` could
     be explained."""
 
     closed: Layer
-    steps: Steps
+    steps: LayerSteps
     group: tuple[Record, ...]
     matched: int
     worlds: Sequence[World]
 
 
 class Teller:
-    """Tells of one `Place`."""
+    """Tells of one `DivergencePoint`."""
 
     def __init__(
-        self, program: PackedProgram, semantics: Semantics, naming: Naming, states: States, steps: StepNumbers
+        self, program: PackedProgram, semantics: Semantics, naming: LogNames, states: States, steps: StepMatcher
     ) -> None:
         self._program: Final = program
         self._semantics: Final = semantics
@@ -47,7 +46,7 @@ class Teller:
         self._states: Final = states
         self._steps: Final = steps
 
-    def divergence(self, place: Place, number: int, history: History) -> Divergence:
+    def divergence(self, place: DivergencePoint, number: int, history: History) -> Divergence:
         """Record ``number`` (from 1) could not be explained."""
         layer = place.closed
         best = int(layer.matched.tolist().index(max(layer.matched.tolist(), key=int.bit_count)))
@@ -73,7 +72,7 @@ class Teller:
             tuple(misses[1:]) if record.patterns else (),
         )
 
-    def _expected(self, place: Place) -> tuple[str, ...]:
+    def _expected(self, place: DivergencePoint) -> tuple[str, ...]:
         worlds = place.closed.worlds[place.steps.rows].tolist()
         pairs = sorted(set(zip(place.steps.instances.tolist(), worlds, strict=True)))
         return tuple(sorted({self._call(self._semantics.instances[i], place.worlds[w]) for i, w in pairs}))
@@ -88,7 +87,7 @@ class Teller:
             told.append(self._naming.shown(world, kind.sort, raw) if isinstance(kind, SortType) else shown)
         return f"{instance.action.name}({', '.join(told)})"
 
-    def _seen(self, place: Place, record: Record) -> Mapping[str, tuple[str, ...]]:
+    def _seen(self, place: DivergencePoint, record: Record) -> Mapping[str, tuple[str, ...]]:
         """The actual values of the logged cells, in the matching successors that differ in the fewest of them."""
         by_distance: dict[int, dict[str, set[str]]] = {}
         for world in sorted(set(place.closed.worlds.tolist())):
@@ -105,7 +104,7 @@ class Teller:
         found = by_distance[min(by_distance)] if by_distance else {}
         return {cell: tuple(sorted(values)) for cell, values in found.items() if values}
 
-    def _targets(self, place: Place, record: Record, world: int) -> Packed:
+    def _targets(self, place: DivergencePoint, record: Record, world: int) -> Packed:
         layer = place.closed
         if not record.patterns:
             here: Packed = layer.states[layer.worlds == world]
@@ -115,7 +114,7 @@ class Teller:
         fitting: Packed = place.steps.targets[taken]
         return fitting
 
-    def _near(self, place: Place, record: Record) -> Iterator[tuple[str | None, tuple[int, str, State]]]:
+    def _near(self, place: DivergencePoint, record: Record) -> Iterator[tuple[str | None, tuple[int, str, State]]]:
         """For the steps that match the record: any fault, and the number of failing conjuncts with the call and
         state."""
         layer, unpack = place.closed, self._program.layout.unpack

@@ -12,12 +12,11 @@ from numpy.typing import NDArray
 
 from gangproof.runtime.deadline import out_of_time
 from model.conform.avoiding import Avoiding
-from model.conform.candidates import NO_STEP, BudgetSpent, Builder, History, Layer, Steps, both, expand, rows_of
-from model.conform.diverging import Place
+from model.conform.candidates import NO_STEP, BudgetSpent, Builder, History, Layer, LayerSteps, both, expand, rows_of
+from model.conform.diverging import DivergencePoint
 from model.conform.log import Log, Record
-from model.conform.matching import States
-from model.conform.matching import Steps as StepNumbers
-from model.conform.naming import Naming, World
+from model.conform.matching import States, StepMatcher
+from model.conform.naming import LogNames, World
 from model.explore.codegen.native import Native
 from model.explore.packing import PackedProgram
 from model.explore.search.initial import initial_batches
@@ -45,7 +44,7 @@ class Work:
     program: PackedProgram
     native: Native
     semantics: Semantics
-    naming: Naming
+    naming: LogNames
     log: Log
     limits: Limits
 
@@ -59,7 +58,7 @@ class Follower:
     def __init__(self, work: Work, avoid: Property | None = None, deadline: float | None = None) -> None:
         self._work: Final = work
         self.stepper: Final = Stepper(work.program, work.native)
-        self.steps: Final = StepNumbers(work.semantics, work.naming)
+        self.steps: Final = StepMatcher(work.semantics, work.naming)
         self.states: Final = States(work.program, work.naming)
         self._avoiding: Final = None if avoid is None else Avoiding(work.program, work.native, work.semantics, avoid)
         self.history: Final = History(work.limits.kept)
@@ -91,11 +90,11 @@ class Follower:
                 builder.add(state.tobytes(), 0, 0, NO_STEP, NO_STEP)
         return self.history.keep(builder.layer())
 
-    def _quiet(self, layer: Layer, steps: Steps) -> NDArray[np.bool_]:
+    def _quiet(self, layer: Layer, steps: LayerSteps) -> NDArray[np.bool_]:
         """For each of the ``steps`` whether it may be taken without a record."""
         return self._silent[steps.instances]
 
-    def _closed(self, layer: Layer, *, gap: bool = False, at_once: bool = False) -> tuple[Layer, Steps]:
+    def _closed(self, layer: Layer, *, gap: bool = False, at_once: bool = False) -> tuple[Layer, LayerSteps]:
         """Close ``layer`` under unobserved steps, or under all steps in a gap.
 
         Returns the new candidates, which are not yet in the history, and the steps of the old and new ones, with rows
@@ -103,13 +102,13 @@ class Follower:
         """
         builder = self._builder_after(layer)
         frontier = layer
-        every: list[Steps] = []
+        every: list[LayerSteps] = []
         base = 0
         while len(frontier):
             self._check_time()
             steps = self._sound(frontier, expand(self.stepper, frontier))
             quiet = np.ones(len(steps.rows), np.bool_) if gap else self._quiet(frontier, steps)
-            every.append(Steps(steps.rows + base, steps.instances, steps.targets))
+            every.append(LayerSteps(steps.rows + base, steps.instances, steps.targets))
             if at_once:
                 break
             begin = len(builder)
@@ -124,7 +123,7 @@ class Follower:
         self.most = max(self.most, len(builder))
         rows = np.concatenate([e.rows for e in every])
         instances = np.concatenate([e.instances for e in every])
-        return new, Steps(rows, instances, np.concatenate([e.targets for e in every]))
+        return new, LayerSteps(rows, instances, np.concatenate([e.targets for e in every]))
 
     def _builder_after(self, layer: Layer) -> Builder:
         """A builder that knows the candidates of ``layer``, the last that was kept, and numbers new ones after them."""
@@ -133,12 +132,12 @@ class Follower:
             builder.add(state, world, matched, NO_STEP, NO_STEP)
         return builder
 
-    def _sound(self, layer: Layer, steps: Steps) -> Steps:
+    def _sound(self, layer: Layer, steps: LayerSteps) -> LayerSteps:
         """The steps that satisfy the property in ``avoid``, if there is one."""
         if self._avoiding is None:
             return steps
         kept = self._avoiding.steps(layer.states[steps.rows], steps.targets)
-        return Steps(steps.rows[kept], steps.instances[kept], steps.targets[kept])
+        return LayerSteps(steps.rows[kept], steps.instances[kept], steps.targets[kept])
 
     def at_end(self, layer: Layer) -> Layer:
         """All candidates, when no record is left."""
@@ -146,7 +145,7 @@ class Follower:
 
     # -- records
 
-    def after(self, layer: Layer, group: Sequence[Record]) -> Layer | Place:
+    def after(self, layer: Layer, group: Sequence[Record]) -> Layer | DivergencePoint:
         """The candidates after the records of ``group`` in any order, or the point of divergence."""
         if group[0].forget:
             return self._moved(layer, [[(w.forget(group[0].forget))] for w in self.worlds])
@@ -168,12 +167,12 @@ class Follower:
             layer = self.history.keep(after)
         return layer if len(group) == 1 else self._joined(layer, None, matched=True)
 
-    def _place(self, closed: Layer, steps: Steps, group: Sequence[Record], matched: int) -> Place:
+    def _place(self, closed: Layer, steps: LayerSteps, group: Sequence[Record], matched: int) -> DivergencePoint:
         loud = ~self._quiet(closed, steps)
-        told = Steps(steps.rows[loud], steps.instances[loud], steps.targets[loud])
-        return Place(closed, told, tuple(group), matched, self.worlds)
+        told = LayerSteps(steps.rows[loud], steps.instances[loud], steps.targets[loud])
+        return DivergencePoint(closed, told, tuple(group), matched, self.worlds)
 
-    def _ended(self, layer: Layer, group: Sequence[Record]) -> Layer | Place:
+    def _ended(self, layer: Layer, group: Sequence[Record]) -> Layer | DivergencePoint:
         self.checked += 1
         new, steps = self._closed(layer)
         self.history.keep(new)
@@ -220,7 +219,7 @@ class Follower:
                 builder.add(state, world, 0, number, NO_STEP)
         return self.history.keep(builder.layer())
 
-    def _consumed(self, closed: Layer, steps: Steps, group: Sequence[Record]) -> Layer:
+    def _consumed(self, closed: Layer, steps: LayerSteps, group: Sequence[Record]) -> Layer:
         """The candidates after one more record of ``group``."""
         builder = self._builder()
         for bit, record in enumerate(group):
@@ -233,7 +232,7 @@ class Follower:
         self,
         builder: Builder,
         closed: Layer,
-        steps: Steps,
+        steps: LayerSteps,
         record: Record,
         bit: int,
         world: int,

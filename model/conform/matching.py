@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.conform.log import Pattern, Record, Told
-from model.conform.naming import Naming, World
+from model.conform.naming import LogNames, World
 from model.explore.layout import Field, Layout
 from model.explore.packing import PackedProgram
 from model.explore.walks.stepper import Packed
@@ -22,10 +22,10 @@ from model.results.trace import named_state
 from model.semantics import Semantics
 
 
-class Steps:
+class StepMatcher:
     """Matches action instances against patterns."""
 
-    def __init__(self, semantics: Semantics, naming: Naming) -> None:
+    def __init__(self, semantics: Semantics, naming: LogNames) -> None:
         self._naming: Final = naming
         self._machine: Final = semantics.machine
         self._count: Final = len(semantics.instances)
@@ -73,7 +73,7 @@ class Steps:
 class States:
     """Matches packed states against logged values."""
 
-    def __init__(self, program: PackedProgram, naming: Naming) -> None:
+    def __init__(self, program: PackedProgram, naming: LogNames) -> None:
         self._machine: Final[Machine] = program.machine
         self._layout: Final[Layout] = program.layout
         self._naming: Final = naming

@@ -43,7 +43,7 @@ class World:
         return World(tuple((key, e) for key, e in self.elements if key[1] not in gone), self.used)
 
 
-class Naming:
+class LogNames:
     """The names of one log. Raises FileError for a sort, action, parameter or cell that the machine lacks."""
 
     def __init__(self, machine: Machine, log: Log) -> None:

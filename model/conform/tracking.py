@@ -29,8 +29,8 @@ from model.conform.candidates import BudgetSpent
 from model.conform.conform import answer
 from model.conform.follower import Limits, Work
 from model.conform.log import Log, Pattern, Record, Told
-from model.conform.matching import States, Steps
-from model.conform.naming import Naming
+from model.conform.matching import States, StepMatcher
+from model.conform.naming import LogNames
 from model.explore.codegen.native import Native
 from model.explore.packing import pack
 from model.explore.search.initial import initial_batches
@@ -91,8 +91,8 @@ class Tracker:
 
         # Records are matched by the code of `conform`, so that the two agree.
         self.header: Final = _empty_log(machine, unobserved)
-        self._naming: Final = Naming(machine, self.header)
-        self._step_matcher: Final = Steps(self.semantics, self._naming)
+        self._naming: Final = LogNames(machine, self.header)
+        self._step_matcher: Final = StepMatcher(self.semantics, self._naming)
         self._state_matcher: Final = States(self._program, self._naming)
         self._unobserved: Final = self.instances(self.header.unobserved)
 

@@ -10,7 +10,7 @@ import numpy as np
 
 from model.explore.graph import Flags, Graphs
 from model.explore.search.budget import Budget
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.search.search import Search
 from model.explore.traces.steps import Steps
 from model.results.node import Node
@@ -18,7 +18,7 @@ from model.results.node import Node
 _SMALL_LEVEL = 1 << 12
 
 
-def first_stuck(search: Search, graphs: Graphs, goal: Node, budget: Budget) -> Found | None:
+def first_stuck(search: Search, graphs: Graphs, goal: Node, budget: Budget) -> StoredState | None:
     """The first state of a complete ``search`` that cannot reach ``goal``, if there is one. May raise OutOfBudget."""
     return first_unflagged(search, able_to_reach(search, graphs, goal, budget))
 
@@ -41,10 +41,10 @@ def able_to_reach(search: Search, graphs: Graphs, goal: Node, budget: Budget) ->
     return flags
 
 
-def first_unflagged(search: Search, flags: Flags) -> Found | None:
+def first_unflagged(search: Search, flags: Flags) -> StoredState | None:
     """The nearest state without a flag, if there is one."""
     shards = np.split(flags, search.offsets[1:-1])
-    stuck = [Found(shard, int(own.argmin())) for shard, own in enumerate(shards) if not own.all()]
+    stuck = [StoredState(shard, int(own.argmin())) for shard, own in enumerate(shards) if not own.all()]
     return min(stuck, key=search.levels.rank, default=None)
 
 

@@ -9,7 +9,7 @@ import json
 import re
 from collections.abc import Sequence
 
-from model.export.graph import Edge, Merged, Node
+from model.export.graph import Edge, Merged, MergedStates
 from model.results.trace import show
 
 _SPECIAL = re.compile(r"[#;\"<>]")
@@ -72,7 +72,7 @@ def mermaid(graphs: Sequence[Merged], loops: bool = False, titled: bool = True) 
 
 def _mermaid_lines(graph: Merged, prefix: str, loops: bool) -> list[str]:
     labels = ["<br/>".join(map(_text, label(graph, node).splitlines())) for node in graph.nodes]
-    lines = [f'state "{words}" as {prefix}n{i}' for i, words in enumerate(labels)]
+    lines = [f'state "{text}" as {prefix}n{i}' for i, text in enumerate(labels)]
     lines += [f"[*] --> {prefix}n{i}" for i, node in enumerate(graph.nodes) if node.initial]
     lines += [
         f"{prefix}n{e.source} --> {prefix}n{e.target} : {', '.join(map(_text, e.actions))}" for e in edges(graph, loops)
@@ -85,7 +85,7 @@ def edges(graph: Merged, loops: bool) -> list[Edge]:
     return [e for e in graph.edges if loops or e.source != e.target]
 
 
-def label(graph: Merged, node: Node) -> str:
+def label(graph: Merged, node: MergedStates) -> str:
     """The value, or with several expressions each with its value on a line of its own."""
     values = list(map(show, node.values))
     if len(values) == 1:
@@ -99,6 +99,6 @@ def _quoted(text: str, newline: bool = False) -> str:
     return f'"{escaped.replace(chr(10), chr(92) + "n" if newline else " ")}"'
 
 
-def _text(words: str) -> str:
+def _text(text: str) -> str:
     """Escape Mermaid's syntax in ``words``."""
-    return _SPECIAL.sub(lambda found: f"#{ord(found[0])};", words)
+    return _SPECIAL.sub(lambda found: f"#{ord(found[0])};", text)

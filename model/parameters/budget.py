@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from gangproof.runtime.deadline import Deadline
-from gangproof.runtime.deadline import OutOfRoom as OutOfRoom
 from model.explore.search.memory import default_budget
 
 

@@ -40,12 +40,12 @@ def bounded(
     progress: Callable[[int, int], None] | None = None,
 ) -> Bounded:
     """Look for violations of ``claims`` in all runs of at most ``most`` steps. ``progress``: length, claims left."""
-    search = Search(encoding, claims, deadline)
+    search = BoundedSearch(encoding, claims, deadline)
     search.run(most, progress)
     return search.found
 
 
-class Search:
+class BoundedSearch:
     """A resumable search, with the results ``found`` so far and the claims ``left``."""
 
     def __init__(self, encoding: Encoding, claims: Sequence[Claim], deadline: Deadline) -> None:

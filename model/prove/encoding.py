@@ -16,7 +16,7 @@ import z3
 from model.language import Const
 from model.language.terms.types import Domain
 from model.lowering.lower import Instance, Program
-from model.parameters.smt.arithmetic import LOGIC, Formula, Integers, Words, words_for
+from model.parameters.smt.arithmetic import LOGIC, BitVectors, Formula, Integers, words_for
 from model.results.node import Node
 
 State = Sequence[Formula]
@@ -34,8 +34,8 @@ class View:
 class Encoding:
     """The formulas of ``program``."""
 
-    def __init__(self, program: Program, words: Words | Integers | None = None) -> None:
-        """``words`` is the arithmetic; the default is bit vectors of sufficient width."""
+    def __init__(self, program: Program, words: BitVectors | Integers | None = None) -> None:
+        """``ground_printer`` is the arithmetic; the default is bit vectors of sufficient width."""
         self.program: Final = program
         self.machine: Final = program.machine
         self.cells: Final = program.machine.cells()
@@ -45,7 +45,7 @@ class Encoding:
 
     def solver(self) -> z3.Solver:
         """A new solver for these formulas."""
-        return self.words.solver(LOGIC if isinstance(self.words, Words) else None)
+        return self.words.solver(LOGIC if isinstance(self.words, BitVectors) else None)
 
     # ---- states
 
@@ -186,7 +186,7 @@ class Encoding:
         return int(model.eval(chosen, model_completion=True).as_long())
 
 
-def _writers(words: Words | Integers) -> dict[str, Callable[[Node, list[Formula]], Formula]]:
+def _writers(words: BitVectors | Integers) -> dict[str, Callable[[Node, list[Formula]], Formula]]:
     """How each operator of a ground expression is written, given its operands."""
     zero, one = words.constant(0), words.constant(1)
     return {

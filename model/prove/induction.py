@@ -26,7 +26,7 @@ _LAST_WORK: Final = 2**32
 
 
 @dataclass(frozen=True, slots=True)
-class Blocked:
+class FailedInduction:
     """A counterexample to induction: after ``k`` states that satisfy the claims and end in ``state``, ``instance``
     leads to a violation. If ``state`` is unreachable, a lemma must exclude it."""
 
@@ -95,17 +95,17 @@ class Induction:
             for run in (self._run(encoding, False), self._run(encoding, True)):
                 run.unrolling.solver.add(*(lemma(run.unrolling.view(number)) for number in range(k)))
 
-    def inductive(self, claims: Sequence[Claim]) -> tuple[dict[str, Inductive], dict[str, Blocked]]:
+    def inductive(self, claims: Sequence[Claim]) -> tuple[dict[str, Inductive], dict[str, FailedInduction]]:
         """The claims that are inductive together, and a counterexample to induction for each other one."""
         left = list(claims)
-        blocked: dict[str, Blocked] = {}
+        blocked: dict[str, FailedInduction] = {}
         found: dict[str, Inductive] = {}
         while True:
             found = {name: how for name, how in found.items() if blocked.keys().isdisjoint(how.helped_by)}
             failing = []
             for claim in [c for c in left if c.name not in found]:
                 by = self._fails(claim, left)
-                if isinstance(by, Blocked):
+                if isinstance(by, FailedInduction):
                     failing.append(claim)
                     blocked[claim.name] = by
                 else:
@@ -114,7 +114,7 @@ class Induction:
                 return found, blocked
             left = [c for c in left if c not in failing]
 
-    def _fails(self, claim: Claim, others: Sequence[Claim]) -> Blocked | list[str]:
+    def _fails(self, claim: Claim, others: Sequence[Claim]) -> FailedInduction | list[str]:
         """A counterexample to induction for ``claim`` assuming ``others``, or the names of those that it needs."""
         work = _FIRST_WORK
         while True:
@@ -132,7 +132,7 @@ class Induction:
             self._encodings.reverse()
             work += work // 2
 
-    def _ask(self, run: _Run, claim: Claim, others: Sequence[Claim]) -> Blocked | list[str]:
+    def _ask(self, run: _Run, claim: Claim, others: Sequence[Claim]) -> FailedInduction | list[str]:
         unrolling, last = run.unrolling, self._k - 1
         literals = {run.assumed(c): c.name for c in others}
         violated = unrolling.violation(claim, last if claim.of_steps else self._k)
@@ -141,4 +141,4 @@ class Induction:
             names = {literals[each] for each in core}
             return [c.name for c in others if c.name in names and c is not claim]
         raw, instance = unrolling.state(model, last), unrolling.instance(model, last)
-        return Blocked(self._k, raw, named_state(unrolling.encoding.machine, raw), instance)
+        return FailedInduction(self._k, raw, named_state(unrolling.encoding.machine, raw), instance)

@@ -14,7 +14,7 @@ from model.results.verdict import Outcome
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class ProofLimits:
     """The largest proof that is accepted: an induction of depth ``k``, and an invariant of ``atoms`` comparisons."""
 
     k: int = MAX_K
@@ -36,7 +36,7 @@ class Limits:
         return replace(claimed, verdict=verdict.revised(Outcome.UNKNOWN, how))
 
 
-USUAL: Final = Limits()
+USUAL: Final = ProofLimits()
 
 
 def claim_atoms(machine: Machine, name: str) -> int:

@@ -37,7 +37,7 @@ from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.encoding import Encoding
 from model.prove.hidden_deadlock import unless_endless
 from model.prove.limits import LENGTH, MAX_K, SAMPLES
-from model.prove.needs import USUAL, Limits
+from model.prove.needs import USUAL, ProofLimits
 from model.prove.one_size.fault_claims import FaultClaims
 from model.prove.one_size.grounded import Grounded
 from model.prove.one_size.idle_steps import doubt_of_idle_steps
@@ -71,7 +71,7 @@ def prove(
     progress: Tell | None = None,
     method: Method = Method.INDUCTION,
     stop: Callable[[], bool] | None = None,
-    limits: Limits = USUAL,
+    limits: ProofLimits = USUAL,
 ) -> Proof:
     """Prove the safety properties of ``machine``, or only ``properties``, for runs of any length.
 
@@ -132,7 +132,7 @@ class _Options:
     length: int
     strengthen: bool
     samples: int
-    limits: Limits
+    limits: ProofLimits
 
 
 class _Prover:

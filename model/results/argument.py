@@ -37,7 +37,7 @@ class Order:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Stage:
+class ProofStage:
     """In a state that would violate the claim, ``body`` holds for all ``symbols``.
 
     That follows from the earlier stages, from the ``disabled`` actions, and from the other ``conditions`` on such a
@@ -98,7 +98,7 @@ class Disabling:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Naming:
+class NamedElement:
     """One ``element`` stays the first in ``order`` that has the ``condition``."""
 
     element: Sort
@@ -106,9 +106,9 @@ class Naming:
     order: Order
 
 
-Deduction = Settling | Stopping | Disabling | Naming
+Deduction = Settling | Stopping | Disabling | NamedElement
 """What holds from some point on, in a fair run that violates a liveness property. It may mention the property's
-parameters, and the element of each earlier `Naming`."""
+parameters, and the element of each earlier `NamedElement`."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -121,7 +121,7 @@ class Argument:
     """Further invariants: guessed ones, and the parts that it uses of other properties."""
     ends: frozenset[End] = frozenset()
     """The ends of ranges that it uses. At any other end, the variable is unbounded."""
-    stages: tuple[Stage, ...] = ()
+    stages: tuple[ProofStage, ...] = ()
     """For a claim that follows from the invariant, the facts that hold if it is false. The last is False."""
     rank: Rank | None = None
     """For a liveness property, why each run has finitely many steps that change the state."""

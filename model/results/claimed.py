@@ -4,7 +4,7 @@ A property is proved by induction: it holds at the start, and no step from a sta
 fails for a true property, because the step may begin in a state that no run reaches. So a result is one of these:
 
     HOLDS      with the `Lemma`s that rule such states out, such as "for all j in Job: held[j] <= size"
-    VIOLATED   with a real run, and the `Search` that found it at other parameters
+    VIOLATED   with a real run, and the `SearchElsewhere` that found it at other parameters
     UNKNOWN    with the state and the step at which the induction is `Blocked`
 
 A proof is about one machine, or *for any size*: for any number of jobs, nodes and so on. A `PropertyVerdict` has the
@@ -80,7 +80,7 @@ class Blocked:
 
 
 @dataclass(frozen=True, slots=True)
-class Search:
+class SearchElsewhere:
     """A search for violations at other ``parameters``, of which only those are listed that differ from the given ones.
 
     It visited ``states``, which is 0 if the machine was too large. Then it took ``walks`` of up to ``steps`` steps.
@@ -149,7 +149,7 @@ class Claimed:
     """For any size, what a certificate needs of the proof."""
 
     # If it is violated:
-    found_by: Search | None = None
+    found_by: SearchElsewhere | None = None
     """For any size, the search that found the violation."""
     command: str | None = None
     """The command, or the call in Python, that repeats that search."""

@@ -31,7 +31,7 @@ class Conjunct:
 
 
 @dataclass(frozen=True, slots=True)
-class Blocked:
+class BlockedAction:
     """An action that never fired, examined in ``cases`` cases with ``looked_at`` of its ``instances``.
 
     ``never_together`` lists the smallest sets of conjuncts, by number, that no case satisfies. It is empty if such a
@@ -90,7 +90,7 @@ class Unseen:
     If ``unfinished`` gives a reason, the analysis stopped early and findings may be missing.
     """
 
-    blocked: tuple[Blocked, ...]
+    blocked: tuple[BlockedAction, ...]
     values: tuple[Taken, ...]
     idle: tuple[Idle, ...]
     stuck: Stuck | None
@@ -135,7 +135,7 @@ def values_json(taken: Taken) -> ValuesJson:
     }
 
 
-def _blocked(blocked: Blocked) -> BlockedJson:
+def _blocked(blocked: BlockedAction) -> BlockedJson:
     return {
         "action": blocked.action,
         "instances": blocked.instances,

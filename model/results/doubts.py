@@ -13,8 +13,7 @@ The outcome of each result ends with `earned`. Commands, sweeps, assertions and 
 import enum
 from collections.abc import Iterable, Mapping
 
-from gangproof.runtime.diagnostic import Diagnostic, with_code
-from gangproof.runtime.diagnostic import first_doubt as first_doubt
+from gangproof.runtime.diagnostic import Diagnostic, first_doubt, with_code
 from model.results.outcome import Outcome
 from model.results.wording import format_values
 

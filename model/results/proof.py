@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from gangproof.runtime.diagnostic import Diagnostic, diagnostics_json
 from model.language.terms.properties import NO_FAULT
-from model.results.claimed import Claimed, Search
+from model.results.claimed import Claimed, SearchElsewhere
 from model.results.doubts import earned
 from model.results.finding import as_finding
 from model.results.json_types.proofs import CertificateStatusJson, ProofJson
@@ -87,7 +87,7 @@ class Searched:
 
     length: int = -1
     """All runs of up to so many steps, at one size. It is -1 if no such search has run."""
-    elsewhere: tuple[Search, ...] = ()
+    elsewhere: tuple[SearchElsewhere, ...] = ()
     """For any size, the searches at other parameters that followed a failed induction."""
     violated_beside: tuple[Claimed, ...] = ()
     """For any size, the violations of unselected properties that a search came across."""
@@ -165,7 +165,7 @@ class Proof:
         return self.searched.length
 
     @property
-    def searches(self) -> tuple[Search, ...]:
+    def searches(self) -> tuple[SearchElsewhere, ...]:
         """The searches for a counterexample at other sizes and values."""
         return self.searched.elsewhere
 

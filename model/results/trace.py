@@ -294,14 +294,14 @@ def summary(state: NamedState) -> list[str]:
     by_variable: dict[str, dict[str, Value]] = {}
     for name, value in state.items():
         by_variable.setdefault(name.split("[")[0], {})[name] = value
-    words: list[str] = []
+    entries: list[str] = []
     for variable, cells in by_variable.items():
         values = set(map(show, cells.values()))
         if len(values) == 1:
-            words.append(f"{variable} = {values.pop()}")
+            entries.append(f"{variable} = {values.pop()}")
         else:
-            words += [f"{name} = {show(value)}" for name, value in cells.items()]
-    return words
+            entries += [f"{name} = {show(value)}" for name, value in cells.items()]
+    return entries
 
 
 def _json(state: NamedState) -> dict[str, Any]:

@@ -17,7 +17,7 @@ The machines are small enough for the interpreter. One that fails a test is shru
 Use the last to test code that translates a machine, such as the export to TLA+ or the encoding for z3.
 
 Start at the module `machines`, which draws the declarations. `moves` draws the actions, `terms` the expressions in
-them, and `scope` says what an expression may use at each place.
+them, and `context` says what an expression may use at each place.
 """
 
 from model.strategies.liveness import live_machines, machines_with_recurrence

@@ -13,8 +13,8 @@ from hypothesis.strategies import DrawFn
 
 from model.language import Machine, Sort, Table, after, all_, among, count_, implies, one_of
 from model.language.printing.describe import describe
+from model.strategies.context import Declared, Symbols, Term, TermContext
 from model.strategies.moves import draw_action
-from model.strategies.scope import Declared, Scope, Symbols, Term
 from model.strategies.terms import boolean, negation, ranked
 
 
@@ -71,56 +71,56 @@ def machines(draw: DrawFn, most_states: int = 1_000) -> Machine:
     About half of them have over 20 states, and a third violates something. They shrink to few and plain declarations,
     and print as a spec (``model.language.printing.describe``).
     """
-    return draw_machine(Scope(draw, RandomMachine("random_machine"), (), ()), most_states).machine
+    return draw_machine(TermContext(draw, RandomMachine("random_machine"), (), ()), most_states).machine
 
 
-def draw_machine(scope: Scope, most_states: int) -> Scope:
-    """Fill the empty machine of ``scope``, and return the scope of its declarations."""
-    draw, machine = scope.draw, scope.machine
+def draw_machine(context: TermContext, most_states: int) -> TermContext:
+    """Fill the empty machine of ``context``, and return the context of its declarations."""
+    draw, machine = context.draw, context.machine
     for sort in (App, Node, Queue)[: draw(st.sampled_from((1, 2, 2, 3)))]:
-        kind = scope.pick(("plain", "symmetric", "ordered"))
+        kind = context.pick(("plain", "symmetric", "ordered"))
         size = draw(st.sampled_from((1, 2, 2, 2, 3, 3, 3, 3, 3, 3)))
-        names = [scope.called(f"{sort.__name__.lower()}{number + 1}") for number in range(size)]
+        names = [context.called(f"{sort.__name__.lower()}{number + 1}") for number in range(size)]
         machine.sort(sort, names=names, symmetric=kind == "symmetric", ordered=kind == "ordered")
-    scope = replace(scope, tables=tuple(_draw_tables(scope)), one_way=scope.chance(30))
-    scope = replace(scope, variables=tuple(_draw_variables(scope, most_states)))
+    context = replace(context, tables=tuple(_draw_tables(context)), one_way=context.chance(30))
+    context = replace(context, variables=tuple(_draw_variables(context, most_states)))
     for i in range(5):
         # an action for each variable, most often, and some more
-        if not scope.span(lambda i=i: _draw_action(scope, i, 96 if i < len(scope.variables) else 65)):  # type: ignore[misc]
+        if not context.span(lambda i=i: _draw_action(context, i, 96 if i < len(context.variables) else 65)):  # type: ignore[misc]
             break
-    _draw_claims(scope)
-    return scope
+    _draw_claims(context)
+    return context
 
 
-def _draw_action(scope: Scope, number: int, percent: int) -> bool:
+def _draw_action(context: TermContext, number: int, percent: int) -> bool:
     """Draw action ``number`` (the first always, others with this chance), and return whether it was drawn."""
-    if number and not scope.chance(percent):
+    if number and not context.chance(percent):
         return False
-    further = scope.pick(range(5)) if scope.chance(30) else 0
-    draw_action(scope, f"act{number + 1}", scope.variables[(number + further) % len(scope.variables)])
+    further = context.pick(range(5)) if context.chance(30) else 0
+    draw_action(context, f"act{number + 1}", context.variables[(number + further) % len(context.variables)])
     return True
 
 
-def _draw_tables(scope: Scope) -> list[Table[Any]]:
-    if not scope.chance(35):
+def _draw_tables(context: TermContext) -> list[Table[Any]]:
+    if not context.chance(35):
         return []
-    sorts = tuple(scope.pick(scope.sorts) for _ in range(1 + scope.chance(30)))
-    sizes = [scope.machine.sorts[s].size for s in sorts]
-    values: Any = [scope.draw(st.integers(-1, 3)) for _ in range(sizes[0])]
+    sorts = tuple(context.pick(context.sorts) for _ in range(1 + context.chance(30)))
+    sizes = [context.machine.sorts[s].size for s in sorts]
+    values: Any = [context.draw(st.integers(-1, 3)) for _ in range(sizes[0])]
     if len(sizes) == 2:
-        values = [[scope.draw(st.integers(-1, 3)) for _ in range(sizes[1])] for _ in range(sizes[0])]
+        values = [[context.draw(st.integers(-1, 3)) for _ in range(sizes[1])] for _ in range(sizes[0])]
     index: Any = sorts if len(sorts) == 2 else sorts[0]
-    return [scope.machine.constant(scope.called("table"), index, values)]
+    return [context.machine.constant(context.called("table"), index, values)]
 
 
-def _draw_variables(scope: Scope, most_states: int) -> list[Declared]:
+def _draw_variables(context: TermContext, most_states: int) -> list[Declared]:
     """Variables whose domains multiply to at most ``most_states``."""
     room = most_states
     found: list[Declared] = []
     for number, name in enumerate(("x", "y", "z", "s", "t")):
         # a small space asks for more variables
         percent = (100, 90, 65, 45, 30)[number] if most_states // room > 60 else 97
-        drawn = scope.span(lambda: _draw_variable(scope, scope.called(name), room, percent if found else 100))  # noqa: B023
+        drawn = context.span(lambda: _draw_variable(context, context.called(name), room, percent if found else 100))  # noqa: B023
         if drawn is None:
             break
         variable, size = drawn
@@ -129,29 +129,29 @@ def _draw_variables(scope: Scope, most_states: int) -> list[Declared]:
     return found
 
 
-def _draw_variable(scope: Scope, name: str, room: int, percent: int) -> tuple[Declared, int] | None:
+def _draw_variable(context: TermContext, name: str, room: int, percent: int) -> tuple[Declared, int] | None:
     """A variable with at most ``room`` combinations of values, and how many it has; None if there shall be no more."""
-    if not scope.chance(percent):
+    if not context.chance(percent):
         return None
-    sorts = tuple(scope.pick(scope.sorts) for _ in range(scope.pick((1, 1, 1, 0, 2, 1, 2))))
-    cells = _cells(scope, sorts)
-    domains = (*_DOMAINS, *_NEGATIVE) if scope.wide else _DOMAINS
+    sorts = tuple(context.pick(context.sorts) for _ in range(context.pick((1, 1, 1, 0, 2, 1, 2))))
+    cells = _cells(context, sorts)
+    domains = (*_DOMAINS, *_NEGATIVE) if context.wide else _DOMAINS
     fitting = [d for d in domains if len(values_of(d)) ** cells <= room]
     if not fitting:
         sorts, cells = (), 1
         fitting = [d for d in _DOMAINS if len(values_of(d)) <= room] or [range(2, 3)]
-    domain = range(2, 3) if scope.chance(2) else scope.pick(fitting)
-    init = _draw_initial(scope, sorts, domain)
+    domain = range(2, 3) if context.chance(2) else context.pick(fitting)
+    init = _draw_initial(context, sorts, domain)
     if sorts:
         index: Any = sorts if len(sorts) == 2 else sorts[0]
-        handle: Any = scope.machine.variable(name, index, domain, init=init)
+        handle: Any = context.machine.variable(name, index, domain, init=init)
     else:
-        handle = scope.machine.scalar(name, domain, init=init)
+        handle = context.machine.scalar(name, domain, init=init)
     return Declared(handle, name, sorts, domain), len(values_of(domain)) ** cells
 
 
-def _cells(scope: Scope, sorts: tuple[type[Sort], ...]) -> int:
-    return math.prod(scope.machine.sorts[s].size for s in sorts)
+def _cells(context: TermContext, sorts: tuple[type[Sort], ...]) -> int:
+    return math.prod(context.machine.sorts[s].size for s in sorts)
 
 
 def values_of(domain: Any) -> Sequence[Any]:
@@ -159,41 +159,43 @@ def values_of(domain: Any) -> Sequence[Any]:
     return (False, True) if domain is bool else list(domain)
 
 
-def _draw_initial(scope: Scope, sorts: tuple[type[Sort], ...], domain: Any) -> Any:
+def _draw_initial(context: TermContext, sorts: tuple[type[Sort], ...], domain: Any) -> Any:
     """One value; or any of several; or a list with a value or a choice for each element."""
     values = values_of(domain)
 
     def value() -> Any:
-        if len(values) > 1 and scope.chance(15):
-            return one_of(*scope.draw(st.lists(st.sampled_from(values), min_size=2, max_size=2, unique=True)))
-        return scope.pick(values)
+        if len(values) > 1 and context.chance(15):
+            return one_of(*context.draw(st.lists(st.sampled_from(values), min_size=2, max_size=2, unique=True)))
+        return context.pick(values)
 
-    if not sorts or not scope.chance(15):
+    if not sorts or not context.chance(15):
         return value()
-    sizes = [scope.machine.sorts[s].size for s in sorts]
+    sizes = [context.machine.sorts[s].size for s in sorts]
     if len(sizes) == 1:
         return [value() for _ in range(sizes[0])]
-    return [[value() for _ in range(sizes[1])] if scope.chance(80) else value() for _ in range(sizes[0])]
+    return [[value() for _ in range(sizes[1])] if context.chance(80) else value() for _ in range(sizes[0])]
 
 
 # ---- claims
 
 
-def _draw_claims(scope: Scope) -> None:
-    machine = scope.machine
-    scope = replace(scope, names={}, actions=tuple(stand_ins(machine)) if scope.chance(30) else ())
+def _draw_claims(context: TermContext) -> None:
+    machine = context.machine
+    context = replace(context, names={}, actions=tuple(stand_ins(machine)) if context.chance(30) else ())
     for kind, percent in (("always", 75), ("step", 35), ("sometimes", 30), ("possible", 25)):
-        if scope.chance(percent):
-            _declare(machine, kind, scope.called(f"{kind}1"), _CLAIMS[kind](replace(scope, in_step=kind == "step")))
-    if scope.wide and scope.chance(50):
-        _declare(machine, "always", scope.called("counted"), _counted(scope))
-    scalars = [v for v in scope.variables if not v.sorts]
-    if scalars and scope.chance(25):
-        _declare(machine, "initially", scope.called("start"), _start(replace(scope, actions=()), scope.pick(scalars)))
-    if not scope.chance(50 if scope.one_way else 20):
-        _declare(machine, "terminal", scope.called("may_end"), lambda _: True)
-    elif scope.chance(50):
-        _declare(machine, "terminal", scope.called("may_end"), boolean(replace(scope, actions=()), 2))
+        if context.chance(percent):
+            _declare(machine, kind, context.called(f"{kind}1"), _CLAIMS[kind](replace(context, in_step=kind == "step")))
+    if context.wide and context.chance(50):
+        _declare(machine, "always", context.called("counted"), _counted(context))
+    scalars = [v for v in context.variables if not v.sorts]
+    if scalars and context.chance(25):
+        _declare(
+            machine, "initially", context.called("start"), _start(replace(context, actions=()), context.pick(scalars))
+        )
+    if not context.chance(50 if context.one_way else 20):
+        _declare(machine, "terminal", context.called("may_end"), lambda _: True)
+    elif context.chance(50):
+        _declare(machine, "terminal", context.called("may_end"), boolean(replace(context, actions=()), 2))
 
 
 def stand_ins(machine: Machine) -> list[Callable[..., Any]]:
@@ -230,17 +232,17 @@ def over_all(variable: Declared, claim: Callable[[Any], Any]) -> Term:
     return lambda symbols: cell(symbols, names)
 
 
-def _always(scope: Scope) -> Term:
-    kind = scope.pick(("in domain", "not all", "never", "implied", "random", "premise", "in domain", "implied"))
+def _always(context: TermContext) -> Term:
+    kind = context.pick(("in domain", "not all", "never", "implied", "random", "premise", "in domain", "implied"))
     if kind == "random":
-        return boolean(scope, 3)
+        return boolean(context, 3)
     if kind in ("premise", "implied"):
-        premise, conclusion = boolean(scope, 2), boolean(scope, 2)
+        premise, conclusion = boolean(context, 2), boolean(context, 2)
         if kind == "premise":
             return lambda symbols: implies(premise(symbols), conclusion(symbols))
         return lambda symbols: implies(premise(symbols), conclusion(symbols) | premise(symbols))
-    variable = scope.pick(scope.variables)
-    value = scope.pick(values_of(variable.domain)[::-1])
+    variable = context.pick(context.variables)
+    value = context.pick(values_of(variable.domain)[::-1])
     if kind == "not all":
         every = over_all(variable, lambda cell: cell == value)
         return lambda symbols: negation(every(symbols))
@@ -251,47 +253,47 @@ def _always(scope: Scope) -> Term:
     return over_all(variable, lambda cell: among(cell, *values_of(variable.domain)))
 
 
-def _counted(scope: Scope) -> Term:
+def _counted(context: TermContext) -> Term:
     """A bound on a count, which holds at this size more often than at any size."""
-    sort = scope.pick(scope.sorts)
-    inner = scope.inside("u", sort)
-    counted = ranked(inner, 0) if scope.chance(40) else boolean(inner, 2)
-    most = scope.pick((3, 2, 1))
+    sort = context.pick(context.sorts)
+    inner = context.inside("u", sort)
+    counted = ranked(inner, 0) if context.chance(40) else boolean(inner, 2)
+    most = context.pick((3, 2, 1))
     return lambda _: count_(counted({"u": element}) for element in sort) <= most
 
 
-def _step(scope: Scope) -> Term:
-    variable = scope.pick(scope.variables)
-    if scope.chance(65):
+def _step(context: TermContext) -> Term:
+    variable = context.pick(context.variables)
+    if context.chance(65):
         if isinstance(variable.domain, range):
-            least = variable.domain.start + scope.chance(25)
+            least = variable.domain.start + context.chance(25)
             return over_all(variable, lambda cell: after(cell) >= least)
-        value = scope.pick(values_of(variable.domain))
+        value = context.pick(values_of(variable.domain))
         return over_all(variable, lambda cell: implies(cell == value, (after(cell) == value) | (cell == value)))
-    if scope.chance(40):
+    if context.chance(40):
         return over_all(variable, lambda cell: after(cell) == cell)
-    return boolean(scope, 3)
+    return boolean(context, 3)
 
 
-def _possible(scope: Scope) -> Term:
-    variable = scope.pick(scope.variables)
-    value = scope.pick(values_of(variable.domain))
-    if scope.chance(30):
-        return boolean(scope, 2)
+def _possible(context: TermContext) -> Term:
+    variable = context.pick(context.variables)
+    value = context.pick(values_of(variable.domain))
+    if context.chance(30):
+        return boolean(context, 2)
     return over_all(variable, lambda cell: cell == value)
 
 
-def _start(scope: Scope, variable: Declared) -> Term:
+def _start(context: TermContext, variable: Declared) -> Term:
     """Holds in some combination of initial values: where ``variable``, a scalar, has its first."""
-    free = boolean(scope, 2)
-    ((_, choices),) = scope.machine.initial_choices(variable.handle)
+    free = boolean(context, 2)
+    ((_, choices),) = context.machine.initial_choices(variable.handle)
     value = choices.values[0]
     return lambda symbols: (variable.handle == value) | free(symbols)
 
 
-_CLAIMS: dict[str, Callable[[Scope], Term]] = {
+_CLAIMS: dict[str, Callable[[TermContext], Term]] = {
     "always": _always,
     "step": _step,
-    "sometimes": lambda scope: boolean(scope, 3),
+    "sometimes": lambda context: boolean(context, 3),
     "possible": _possible,
 }

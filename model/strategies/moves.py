@@ -11,7 +11,7 @@ from typing import Any
 from hypothesis import strategies as st
 
 from model.language import Const, Operand, choose, ite, require, then, when
-from model.strategies.scope import Declared, Names, Scope, Symbols, Term, is_kind
+from model.strategies.context import Declared, Names, Symbols, Term, TermContext, is_kind
 from model.strategies.terms import boolean, integer, read_of
 
 Write = Callable[[Symbols], Callable[[], None]]
@@ -24,7 +24,7 @@ PARAMETERS = ("p", "q")
 class Draft:
     """An action that is being drawn."""
 
-    scope: Scope
+    context: TermContext
     careful: bool
     """Whether guards keep values in range and cells from being written twice."""
     choices: list[tuple[str, Any]] = field(default_factory=list)
@@ -58,36 +58,36 @@ def _different(name: str, other: str) -> Term:
     return lambda symbols: symbols[name] != symbols[other]
 
 
-def draw_action(scope: Scope, name: str, variable: Declared) -> None:
-    """Draw an action called ``name`` that writes ``variable``, and declare it in the scope's machine."""
+def draw_action(context: TermContext, name: str, variable: Declared) -> None:
+    """Draw an action called ``name`` that writes ``variable``, and declare it in the context's machine."""
     sorts = variable.sorts
-    if len(sorts) < 2 and scope.chance(20):
-        sorts = (*sorts, scope.pick(scope.sorts))
+    if len(sorts) < 2 and context.chance(20):
+        sorts = (*sorts, context.pick(context.sorts))
     parameters = dict(zip(PARAMETERS, sorts, strict=False))
-    draft = Draft(replace(scope, names=parameters), careful=not scope.chance(12))
-    if scope.chance(25):
+    draft = Draft(replace(context, names=parameters), careful=not context.chance(12))
+    if context.chance(25):
         _draw_choice(draft)
     draft.focus = variable
-    for _ in range(scope.draw(st.sampled_from((1, 1, 1, 2)))):
-        scope.pick((_step,) if scope.one_way else _MOVES)(draft)
+    for _ in range(context.draw(st.sampled_from((1, 1, 1, 2)))):
+        context.pick((_step,) if context.one_way else _MOVES)(draft)
     if not draft.writes and not draft.loops:
         _assign(draft)
-    if not draft.careful and scope.chance(40):
+    if not draft.careful and context.chance(40):
         draft.focus = variable
         _assign(draft)
-    if scope.chance(8):
-        draft.guards.append(boolean(draft.scope, 2))
-    if scope.wide:
+    if context.chance(8):
+        draft.guards.append(boolean(draft.context, 2))
+    if context.wide:
         _widen(draft, variable, parameters)
-    scope.machine.action(_function(scope.called(name), parameters, draft))
+    context.machine.action(_function(context.called(name), parameters, draft))
 
 
 def _widen(draft: Draft, variable: Declared, parameters: Names) -> None:
     """Add a guard that later terms may share, a conditional write, and a guard after the writes."""
-    scope = draft.scope
-    if scope.chance(50):
+    context = draft.context
+    if context.chance(50):
         # It reads no choice, so that other actions can use it.
-        own = replace(scope, names=parameters if scope.chance(50) else {}, numbers=())
+        own = replace(context, names=parameters if context.chance(50) else {}, numbers=())
         left = boolean(own, 2)
         right = boolean(own, 1)
 
@@ -95,20 +95,20 @@ def _widen(draft: Draft, variable: Declared, parameters: Names) -> None:
             return left(symbols) | right(symbols)
 
         draft.guards.append(guard)
-        scope.guards.append((own.names, guard))
-    if scope.chance(50):
+        context.guards.append((own.names, guard))
+    if context.chance(50):
         _assign(draft, conditional_percent=90)
-    if scope.chance(12):
-        draft.late_guard = boolean(scope, 1)
-        if scope.chance(40):
+    if context.chance(12):
+        draft.late_guard = boolean(context, 1)
+        if context.chance(40):
             _conflict(draft, variable)
 
 
 def _conflict(draft: Draft, variable: Declared) -> None:
     """A cell takes a value under a condition, whatever else writes it."""
-    names = draft.scope.indices(variable.sorts)
-    value = _value(draft, draft.scope, variable)
-    condition = boolean(draft.scope, 1)
+    names = draft.context.indices(variable.sorts)
+    value = _value(draft, draft.context, variable)
+    condition = boolean(draft.context, 1)
 
     def write(symbols: Symbols) -> Callable[[], None]:
         new = value(symbols)
@@ -143,31 +143,31 @@ def _function(name: str, parameters: dict[str, Any], draft: Draft) -> Callable[.
 
 
 def _draw_choice(draft: Draft) -> None:
-    scope = draft.scope
-    kinds: list[str] = ["bool"] if scope.readable(bool) else []
-    ranges = [v.domain for v in scope.variables if is_kind(v.domain, range)]
-    enums = [v.domain for v in scope.variables if is_kind(v.domain, enum.Enum)]
-    kinds += [kind for kind, domains in (("range", ranges), ("enum", enums), ("sort", scope.sorts)) if domains]
-    kind = scope.pick(kinds or ["range"])
+    context = draft.context
+    kinds: list[str] = ["bool"] if context.readable(bool) else []
+    ranges = [v.domain for v in context.variables if is_kind(v.domain, range)]
+    enums = [v.domain for v in context.variables if is_kind(v.domain, enum.Enum)]
+    kinds += [kind for kind, domains in (("range", ranges), ("enum", enums), ("sort", context.sorts)) if domains]
+    kind = context.pick(kinds or ["range"])
     if kind == "sort":
-        sort = scope.pick(scope.sorts)
-        draft.scope = scope.inside("c", sort)
+        sort = context.pick(context.sorts)
+        draft.context = context.inside("c", sort)
         draft.choices.append(("c", sort))
     elif kind == "range":
-        domain = scope.pick(ranges) if ranges else range(2)
-        draft.scope = replace(scope, numbers=("c",))
+        domain = context.pick(ranges) if ranges else range(2)
+        draft.context = replace(context, numbers=("c",))
         draft.choices.append(("c", domain))
     else:
-        draft.choices.append(("c", bool if kind == "bool" else scope.pick(enums)))
+        draft.choices.append(("c", bool if kind == "bool" else context.pick(enums)))
 
 
 def _target(draft: Draft, kind: type | None) -> tuple[Declared, tuple[str, ...]] | None:
-    found = draft.scope.readable(kind)
+    found = draft.context.readable(kind)
     if not found:
         return None
-    variable = draft.focus if draft.focus in found else draft.scope.pick(found)
+    variable = draft.focus if draft.focus in found else draft.context.pick(found)
     draft.focus = None
-    return variable, draft.scope.indices(variable.sorts)
+    return variable, draft.context.indices(variable.sorts)
 
 
 def _onwards(draft: Draft, variable: Declared, names: tuple[str, ...]) -> None:
@@ -177,8 +177,8 @@ def _onwards(draft: Draft, variable: Declared, names: tuple[str, ...]) -> None:
             _add(draft, variable, names, 1)
     elif draft.may_assign(variable, names):
         values: Sequence[Any] = (False, True) if variable.domain is bool else list(variable.domain)
-        start = min(_first_raw(draft.scope, variable), len(values) - 2)
-        position = start if draft.scope.chance(60) else draft.scope.draw(st.integers(0, len(values) - 2))
+        start = min(_first_raw(draft.context, variable), len(values) - 2)
+        position = start if draft.context.chance(60) else draft.context.draw(st.integers(0, len(values) - 2))
         old, new = values[position : position + 2]
         draft.guards.append(lambda symbols: variable.read(symbols, names) == old)
         draft.writes.append(lambda symbols: lambda: variable.write(symbols, names, new))
@@ -190,32 +190,32 @@ def _step(draft: Draft) -> None:
     if target is None:
         return
     variable, names = target
-    if draft.scope.one_way:
+    if draft.context.one_way:
         _onwards(draft, variable, names)
         return
     if isinstance(variable.domain, range):
         low, size = variable.domain.start, len(variable.domain)
-        if draft.scope.chance(50):
+        if draft.context.chance(50):
             if draft.may_assign(variable, names):
-                by = draft.scope.pick((1, 1, 2))
+                by = draft.context.pick((1, 1, 2))
                 draft.writes.append(_reading(variable, names, lambda old: (old - low + by) % size + low))
         elif size > 1:
-            first, last = _first_raw(draft.scope, variable), variable.domain.stop - 1
+            first, last = _first_raw(draft.context, variable), variable.domain.stop - 1
             ways = [1] * (1 + (first == low)) + [-1] * (1 + (first == last))
-            _add(draft, variable, names, draft.scope.pick(ways))
+            _add(draft, variable, names, draft.context.pick(ways))
         return
     if not draft.may_assign(variable, names):
         return
-    if variable.domain is bool and draft.scope.chance(50):
+    if variable.domain is bool and draft.context.chance(50):
         draft.writes.append(_reading(variable, names, lambda old: ~old))
         return
     values: Sequence[Any] = (False, True) if variable.domain is bool else list(variable.domain)
-    free = draft.scope.draw(st.integers(0, len(values) - 1))
-    position = _first_raw(draft.scope, variable) if draft.scope.chance(40) else free
-    old, new = values[position], values[(position + draft.scope.draw(st.sampled_from((1, 1, 1, 2)))) % len(values)]
-    if draft.scope.chance(30):
+    free = draft.context.draw(st.integers(0, len(values) - 1))
+    position = _first_raw(draft.context, variable) if draft.context.chance(40) else free
+    old, new = values[position], values[(position + draft.context.draw(st.sampled_from((1, 1, 1, 2)))) % len(values)]
+    if draft.context.chance(30):
         draft.guards.append(lambda symbols: variable.read(symbols, names) == old)
-    elif draft.scope.chance(60) and len(values) == 3:
+    elif draft.context.chance(60) and len(values) == 3:
         third = next(v for v in values if v not in (old, new))
         draft.writes.append(_reading(variable, names, lambda now: ite(now == old, new, ite(now == new, third, old))))
         return
@@ -258,9 +258,9 @@ def _assign(draft: Draft, conditional_percent: int = 20) -> None:
     if target is None or not draft.may_assign(*target):
         return
     variable, names = target
-    value = _value(draft, draft.scope, variable)
-    if draft.scope.chance(conditional_percent):
-        condition = boolean(draft.scope, 1)
+    value = _value(draft, draft.context, variable)
+    if draft.context.chance(conditional_percent):
+        condition = boolean(draft.context, 1)
 
         def write(symbols: Symbols) -> Callable[[], None]:
             c, v = condition(symbols), value(symbols)
@@ -283,29 +283,29 @@ def _under(condition: Operand, write: Callable[[], None]) -> None:
 
 def _for_all(draft: Draft) -> None:
     """Cells of all elements take a value."""
-    scope = draft.scope
+    context = draft.context
     found = [
         (variable, position)
-        for variable in scope.variables
+        for variable in context.variables
         for position in range(len(variable.sorts))
-        if all(scope.named(s) for i, s in enumerate(variable.sorts) if i != position)
+        if all(context.named(s) for i, s in enumerate(variable.sorts) if i != position)
     ]
     if not found:
         return
-    variable, position = scope.pick(found)
+    variable, position = context.pick(found)
     if id(variable) in draft.assigned or id(variable) in draft.added:
         return
     draft.assigned[id(variable)] = [("*",) * len(variable.sorts)]
-    sort, bound = variable.sorts[position], scope.fresh()
-    names = tuple(bound if i == position else scope.pick(scope.named(s)) for i, s in enumerate(variable.sorts))
+    sort, bound = variable.sorts[position], context.fresh()
+    names = tuple(bound if i == position else context.pick(context.named(s)) for i, s in enumerate(variable.sorts))
     # Reading here what an earlier loop writes would be a read after a write.
-    unwritten = tuple(v for v in scope.variables if id(v) not in draft.looped)
-    inner = replace(scope.inside(bound, sort), variables=unwritten)
+    unwritten = tuple(v for v in context.variables if id(v) not in draft.looped)
+    inner = replace(context.inside(bound, sort), variables=unwritten)
     if draft.looped:
         inner = replace(inner, guards=[])
     draft.looped.add(id(variable))
     value = _value(draft, inner, variable)
-    condition = boolean(inner, 1) if scope.chance(40) else None
+    condition = boolean(inner, 1) if context.chance(40) else None
 
     def loop(symbols: Symbols) -> Callable[[], None]:
         def one(inside: Symbols) -> None:
@@ -324,34 +324,34 @@ def _for_all(draft: Draft) -> None:
     draft.loops.append(loop)
 
 
-def _first_raw(scope: Scope, variable: Declared) -> int:
+def _first_raw(context: TermContext, variable: Declared) -> int:
     """The raw initial values of the variable's first cell."""
-    return Const(scope.machine.initial_choices(variable.handle)[0][1].values[0]).raw
+    return Const(context.machine.initial_choices(variable.handle)[0][1].values[0]).raw
 
 
-def _value(draft: Draft, scope: Scope, variable: Declared) -> Term:
+def _value(draft: Draft, context: TermContext, variable: Declared) -> Term:
     """A value for ``variable``, usually one that is always in its domain and differs from the initial one."""
     domain = variable.domain
-    values = list(scope.machine.values(domain))
-    others = [v for v in values if v != _first_raw(scope, variable)] or values
+    values = list(context.machine.values(domain))
+    others = [v for v in values if v != _first_raw(context, variable)] or values
     chosen = next((name for name, d in draft.choices if d == domain), None)
-    if chosen is not None and scope.chance(60):
+    if chosen is not None and context.chance(60):
         return lambda symbols: symbols[chosen]
     if isinstance(domain, range):
-        if scope.chance(60):
-            term, low, size = integer(scope, 2), domain.start, len(domain)
-            by = scope.pick((1, 0, 2))
+        if context.chance(60):
+            term, low, size = integer(context, 2), domain.start, len(domain)
+            by = context.pick((1, 0, 2))
             return term if not draft.careful else lambda symbols: (term(symbols) + by) % size + low
-        number = scope.pick(others)
+        number = context.pick(others)
         return lambda _: number
     if domain is bool:
-        if scope.chance(60):
-            return boolean(scope, 1)
+        if context.chance(60):
+            return boolean(context, 1)
         return lambda _: bool(others[0])
-    same = [v for v in scope.readable(enum.Enum) if v.domain is domain]
-    member: Any = list(domain)[scope.pick(others)]
-    if same and scope.chance(50):
-        read, condition = read_of(scope, scope.pick(same)), boolean(scope, 1)
+    same = [v for v in context.readable(enum.Enum) if v.domain is domain]
+    member: Any = list(domain)[context.pick(others)]
+    if same and context.chance(50):
+        read, condition = read_of(context, context.pick(same)), boolean(context, 1)
         return lambda symbols: ite(condition(symbols), read(symbols), member)
     return lambda _: member
 

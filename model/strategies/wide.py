@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 from hypothesis.strategies import DrawFn
 
 from model.language import Machine
+from model.strategies.context import TermContext
 from model.strategies.liveness import draw_liveness
 from model.strategies.machines import RandomMachine, draw_machine
-from model.strategies.scope import Scope
 
 
 @st.composite
@@ -42,11 +42,11 @@ def wide_machines(
 
 
 def _machine(draw: DrawFn, most_states: int, renamed: Mapping[str, str]) -> Machine:
-    empty = Scope(draw, RandomMachine("random_machine"), (), (), wide=True, renamed=renamed)
-    scope = draw_machine(empty, most_states)
-    if scope.chance(40):
-        draw_liveness(scope)
-    return scope.machine
+    empty = TermContext(draw, RandomMachine("random_machine"), (), (), wide=True, renamed=renamed)
+    context = draw_machine(empty, most_states)
+    if context.chance(40):
+        draw_liveness(context)
+    return context.machine
 
 
 def _names_in(machine: Machine) -> list[str]:

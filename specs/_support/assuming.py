@@ -231,8 +231,8 @@ def nearest_included(instance: Instance) -> Instance:
     if instance.restriction is None or not is_excluded(instance):
         return instance
     for changes in itertools.islice(_changes_that_satisfy(instance, instance.restriction), _MAX_BUILT):
-        words = [f"{name}={typed(shown(value))}" for name, value in changes.items()]
-        other = instance.given([*instance.assignments, *words], {**instance.values, **changes})
+        changed_assignments = [f"{name}={typed(shown(value))}" for name, value in changes.items()]
+        other = instance.given([*instance.assignments, *changed_assignments], {**instance.values, **changes})
         with contextlib.suppress(UserError):  # the spec may reject it
             if not is_excluded(other):
                 return other

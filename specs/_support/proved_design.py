@@ -27,27 +27,27 @@ def for_any_values(asked: Instance, open_names: Sequence[str]) -> Instance:
     if asked.bundled not in SOURCE_DESIGNS:
         return asked
     varied = Instance.parse(f"{asked.name}:design")
-    kept = _accepted_words(asked, varied, [*asked.assignments, *open_names])
+    kept = _accepted_arguments(asked, varied, [*asked.assignments, *open_names])
     file = Location(str(Path(__file__).parents[1] / asked.name / "design.py"), 0).shown_file
     design = Instance.parse(f"{file}:design")
     design_parameters = signature_of(design.function).parameters
-    needs_no_variation = all(word.partition("=")[0] in design_parameters for word in kept)
+    needs_no_variation = all(argument.partition("=")[0] in design_parameters for argument in kept)
     chosen = design if needs_no_variation else varied
-    return chosen.given([word for word in asked.assignments if word in kept])
+    return chosen.given([argument for argument in asked.assignments if argument in kept])
 
 
-def _accepted_words(asked: Instance, varied: Instance, words: Sequence[str]) -> list[str]:
-    """Return the ``words``, NAME or NAME=VALUE, that ``varied`` takes. Any other may only repeat its default."""
+def _accepted_arguments(asked: Instance, varied: Instance, arguments: Sequence[str]) -> list[str]:
+    """Return the ``arguments``, NAME or NAME=VALUE, that ``varied`` takes. Any other may only repeat its default."""
     accepted = signature_of(varied.function).parameters
     lacking = {
         parameter.name: parameter for parameter in parameters_of(asked.function) if parameter.name not in accepted
     }
     kept = []
-    for word in words:
-        name, _, value = word.partition("=")
+    for argument in arguments:
+        name, _, value = argument.partition("=")
         if name not in lacking:
-            kept.append(word)
+            kept.append(argument)
         elif not value or lacking[name].parse(value) != lacking[name].default:
             why = why_no_variation(asked.name, name)
-            raise SpecLoadError(f"{asked.name}: --any proves design.py and its variations, so not {word}: {why}")
+            raise SpecLoadError(f"{asked.name}: --any proves design.py and its variations, so not {argument}: {why}")
     return kept

@@ -3,7 +3,7 @@
 A verdict has a result for each of perhaps thirty properties, but a reader can follow only one counterexample. So the
 answer *tells* one property with its run, and only names the other violations:
 
-    reservation (your file mine.py)                                      the opening
+    reservation (your file mine.py)                                      the introduction
     VIOLATED: every_gang_starts. After 2 steps, a loop of 4 steps ...
     Expected: Each accepted gang starts, ...
     1-2  submit(app1), admit(app1) ...                                   the run
@@ -50,7 +50,7 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
     """
     shown_cost, shown = (shown, None) if shown in verdict.costs else (None, shown)
     told = _told_property(verdict, shown)
-    yield from _opening(verdict, told, shown, verbose=verbose)
+    yield from _introduction(verdict, told, shown, verbose=verbose)
 
     if told is not None and told.trace is not None:
         yield from run_blocks(told, verbose=verbose)
@@ -104,7 +104,9 @@ def _where(verdict: Verdict, result: PropertyVerdict) -> str:
     return instance_text(", at", values) if values else ""
 
 
-def _opening(verdict: Verdict, told: PropertyVerdict | None, shown: str | None, *, verbose: bool) -> Iterator[Block]:
+def _introduction(
+    verdict: Verdict, told: PropertyVerdict | None, shown: str | None, *, verbose: bool
+) -> Iterator[Block]:
     """Yield the spec's name, the headline, a table of its scopes, and what the ``told`` property expects."""
     parameters = verdict.parameters if verbose else verdict.changed_parameters
     name = heading(verdict.spec, parameters, verdict.background.about)

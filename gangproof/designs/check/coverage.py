@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from gangproof.output.document import Block, Bullets, Duration, Heading, Lines, Table, Timed
 from gangproof.output.text import counted
-from model.results.coverage import Blocked, Conjunct, Taken, Unseen
+from model.results.coverage import BlockedAction, Conjunct, Taken, Unseen
 from model.results.vacuity import Vacuity
 
 _UNCHANGED_SHOWN = 10
@@ -24,18 +24,20 @@ def unseen_blocks(unseen: Unseen) -> Iterator[Block]:
 def never_taken(values: Sequence[Taken]) -> str:
     """List the first unused values, as in ``held = 3, 5..7; phase = LOST``."""
     never = [taken for taken in values if taken.never]
-    words = [f"{taken.variable} = {', '.join(_some(taken.never, _VALUES_SHOWN))}" for taken in never[:_VARIABLES_SHOWN]]
+    clauses = [
+        f"{taken.variable} = {', '.join(_some(taken.never, _VALUES_SHOWN))}" for taken in never[:_VARIABLES_SHOWN]
+    ]
     more = len(never) - _VARIABLES_SHOWN
-    words += [f"and {counted(more, 'more variable')}, see --json"] if more > 0 else []
-    return "; ".join(words)
+    clauses += [f"and {counted(more, 'more variable')}, see --json"] if more > 0 else []
+    return "; ".join(clauses)
 
 
-def _some(words: Sequence[str], most: int) -> list[str]:
-    more = len(words) - most
-    return [*words[:most], f"and {more:,} more (see --json)"] if more > 0 else list(words)
+def _some(clauses: Sequence[str], most: int) -> list[str]:
+    more = len(clauses) - most
+    return [*clauses[:most], f"and {more:,} more (see --json)"] if more > 0 else list(clauses)
 
 
-def _blocked(blocked: Blocked) -> list[Block]:
+def _blocked(blocked: BlockedAction) -> list[Block]:
     arguments = "argument" if blocked.instances == 1 else "combinations of arguments"
     of = "" if blocked.looked_at == blocked.instances else f" (the first {blocked.looked_at:,} were examined)"
     head = (
@@ -47,9 +49,9 @@ def _blocked(blocked: Blocked) -> list[Block]:
     parts: list[Block] = [head, Table(["false", "only false one", "condition"], rows)]
     among = "" if blocked.looked_at == blocked.instances else f" in the first {blocked.looked_at:,} {arguments}"
     for chosen in blocked.never_together[:3]:
-        words = " and ".join(blocked.conjuncts[n].condition for n in chosen)
+        clauses = " and ".join(blocked.conjuncts[n].condition for n in chosen)
         how = "Never true" if len(chosen) == 1 else "Never true together"
-        parts.append(f"{how}{among}: {words}.")
+        parts.append(f"{how}{among}: {clauses}.")
     nearest = max(blocked.conjuncts, key=lambda c: c.nearest_states, default=None)
     if nearest is not None and nearest.nearest:
         call = f"{blocked.action}({', '.join(value for _, value in nearest.nearest)})"

@@ -16,7 +16,7 @@ from pathlib import Path
 from gangproof.designs.check.describing import described
 from gangproof.designs.check.exploring import Exploration
 from gangproof.designs.check.parameter_search import ParameterSearch
-from gangproof.designs.specs import Instance, Spec, command_words, machine
+from gangproof.designs.specs import Instance, Spec, command_arguments, machine
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from model.explore import Saving
@@ -51,7 +51,7 @@ class OneSet(ParameterSearch):
         self.machine = built
         self._notes: tuple[Diagnostic, ...] = ()
         if options.resume:  # a checkpoint of an earlier release needs the machine of that release
-            self.machine, self._notes = machine_to_resume(options.resume, built, command_words(spec))
+            self.machine, self._notes = machine_to_resume(options.resume, built, command_arguments(spec))
 
     def run(self, exploration: Exploration) -> Verdict:
         options = self._options

@@ -15,11 +15,10 @@ from gangproof.designs.specs import Instance, Spec, current_machine, machine, ta
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of
-from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.diagnostic import Diagnostic, first_doubt
 from gangproof.runtime.progress import counting, shows_progress
 from model.conform import Conformance, Ending, Limits, Log
 from model.language import Machine
-from model.results.doubts import first_doubt
 from model.results.errors import FileError
 from specs._support import logs
 from specs._support.subjects import subject_of

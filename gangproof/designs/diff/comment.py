@@ -48,11 +48,13 @@ _MAX_CHANGES: Final = 4
 """In one step. A cycle may change every gang."""
 
 
-def comment_blocks(found: DiffRecord, shown: str | None, *, opening: Sequence[Block], costs: Block) -> Iterator[Block]:
+def comment_blocks(
+    found: DiffRecord, shown: str | None, *, first_lines: Sequence[Block], costs: Block
+) -> Iterator[Block]:
     """Yield the comment, with the run of the property ``shown`` or the one that matters most."""
     yield Headline(f"{found.label}: {found.reason}.")
     yield _what_was_compared(found)
-    yield from opening
+    yield from first_lines
     tally = found.counts or _tally_of_one(found)
     is_complete = found.old.coverage.complete and found.new.coverage.complete
     for heading, sentences in _SECTIONS.items():

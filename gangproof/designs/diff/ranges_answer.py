@@ -57,10 +57,10 @@ def ranges_blocks(found: RangesDiffRecord, shown: str | None) -> Iterator[Block]
 
 def ranges_comment(found: RangesDiffRecord, shown: str | None) -> Iterator[Block]:
     """Yield the same as a comment."""
-    opening = [" ".join([extent(found), *(remark for remark in remarks(found) if isinstance(remark, str))])]
+    first_lines = [" ".join([extent(found), *(remark for remark in remarks(found) if isinstance(remark, str))])]
     table = cost_table(found, _costed_sets(found.ranges), prefers_named=True)
     costs = Lines([table, " ".join(cost_in_sound_sets(found.ranges))])
-    yield from comment_blocks(found, shown, opening=opening, costs=costs)
+    yield from comment_blocks(found, shown, first_lines=first_lines, costs=costs)
     if name := shown or found.leading_name:
         yield Section(
             f"To repeat the violation of {name}:", [Code(found.command_of(found.part_with(found[name].latest), name))]

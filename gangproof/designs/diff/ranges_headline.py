@@ -82,7 +82,7 @@ def lead_in(found: DifferenceInRanges, name: str) -> str:
 def _finding(found: DifferenceInRanges) -> str:
     gains = list(_gains(found))
     if found.outcome is Outcome.VIOLATED:
-        finding = ", but ".join(" and ".join(words) for words in (gains, list(_losses(found))) if words)
+        finding = ", but ".join(" and ".join(phrases) for phrases in (gains, list(_losses(found))) if phrases)
     elif found.outcome is Outcome.HOLDS:
         finding = ", and ".join(
             [*gains, "breaks no selected property" if found.new.selection.names else "breaks nothing"]

@@ -32,13 +32,13 @@ def diff_command(
     if any(per_side.values()) and sides[0].spec == sides[-1].spec:
         sides, arguments = sides[:1], arguments[:1]
     if all(isinstance(side.spec, str) for side in sides):
-        words = [as_given(side.spec) for side in sides]
-        words += [f"{name}={value_text(value)}" for name, value in shared.items()]
+        command = [as_given(side.spec) for side in sides]
+        command += [f"{name}={value_text(value)}" for name, value in shared.items()]
         for role, given in per_side.items():
-            words += [word for name, value in given.items() for word in (f"--{role}", f"{name}={value_text(value)}")]
-        words += ["--only", ",".join(names)] if names else []
-        words += ["--property", shown] if shown else []
-        return shlex.join(["gangproof", verb, *words])
+            command += [word for name, value in given.items() for word in (f"--{role}", f"{name}={value_text(value)}")]
+        command += ["--only", ",".join(names)] if names else []
+        command += ["--property", shown] if shown else []
+        return shlex.join(["gangproof", verb, *command])
     arguments += [f"{name}={python_text(value)}" for name, value in shared.items()]
     for role, given in per_side.items():
         if items := ", ".join(f"{name!r}: {python_text(value)}" for name, value in given.items()):

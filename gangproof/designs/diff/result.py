@@ -54,7 +54,7 @@ class Diffed(Answer, DiffRecord):
             return diff_blocks(self, shown)
         table = cost_table(self, costed_sets(self), prefers_named=True)
         costs = table if to_text([table]) else same_costs(self) or "No figure that is known has changed."
-        return comment_blocks(self, shown, opening=list(below_headline(self)), costs=costs)
+        return comment_blocks(self, shown, first_lines=list(below_headline(self)), costs=costs)
 
     def text(self, name: str | None = None) -> str:
         """Return the answer of the command. It has the run of the property ``name``, or the one that matters most."""

@@ -116,9 +116,7 @@ def _parting_lines(found: Parting, *, with_facts: bool = True) -> Lines:
 def _has_facts(trace: Trace, found: Parting) -> bool:
     """Whether the story has already said what blocks the step without the change."""
     rows = (*trace.story.rows, *trace.story.loop) if trace.story else ()
-    return any(
-        note.text.startswith("without the change") for row in rows if row.last == found.step for note in row.notes
-    )
+    return any(note.is_about_original for row in rows if row.last == found.step for note in row.notes)
 
 
 def _calls(trace: Trace) -> str:

@@ -226,9 +226,9 @@ def _notes_on_coverage(result: DriverRecord) -> Iterator[str]:
             + (" Little was tested beyond that point. Try a larger size." if 2 * result.outgrown > result.runs else "")
         )
     sizes = "the default sizes" if result.scopes or (result.draws and result.draws.sets) else "these sizes"
-    for reason, words in _UNTAKEN.items():
+    for reason, phrase in _UNTAKEN.items():
         if actions := [name for name, own in result.untaken.items() if own is reason]:
-            yield f"Never taken, {words.format(sizes)}: {', '.join(actions)}."
+            yield f"Never taken, {phrase.format(sizes)}: {', '.join(actions)}."
     if rare := [name for name, count in result.covered.items() if 0 < count < _FEW]:
         yield f"Hardly tested: {', '.join(rare)}. Try other parameters, or more inputs."
     if result.unobserved:

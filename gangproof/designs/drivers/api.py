@@ -30,6 +30,7 @@ from gangproof.designs.specs import (
 )
 from gangproof.runtime.arguments import StrPath, names_of
 from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.diagnostic import first_doubt
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
@@ -47,7 +48,6 @@ from model.driving.shrinking import Shrinker
 from model.driving.untaken import reasons
 from model.language import Machine
 from model.parameters.tuples import is_numeric
-from model.results.doubts import first_doubt
 from model.results.verdict import changed
 from reference.external.calls import quietly
 

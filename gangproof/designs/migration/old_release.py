@@ -22,10 +22,11 @@ _SCRIPT: Final = Path(__file__).with_name("scripts") / "in_old_release.py"
 _OF_A_REPOSITORY: Final = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_OBJECT_DIRECTORY")
 
 
-def rewrite(file: Path, target: Path, words: Sequence[str], old_python: str | None) -> str:
+def rewrite(file: Path, target: Path, arguments: Sequence[str], old_python: str | None) -> str:
     """Have the old release write the migrated ``file`` as ``target``, if it needs that. Return what it reports.
 
-    The folder of ``target`` is for temporary files. ``words`` are SPEC and its parameters, or ``--run`` and a program.
+    The folder of ``target`` is for temporary files. ``arguments`` are SPEC and its parameters, or ``--run`` and a
+    program.
     """
     report = target.with_name("report")
     environment = dict(os.environ)
@@ -37,7 +38,7 @@ def rewrite(file: Path, target: Path, words: Sequence[str], old_python: str | No
     version = _run([python, "-P", "-c", "import gangproof; print(gangproof.__version__)"], environment).stdout
     if version.strip() != b"0.11.0":
         raise UserError(f"{python} does not have gangproof 0.11.0")
-    done = _run([python, "-P", _SCRIPT, file, target, report, *words], environment)
+    done = _run([python, "-P", _SCRIPT, file, target, report, *arguments], environment)
     told = report.read_text("utf-8") if report.exists() else f"release 0.11.0 has failed: {_lines(done.stderr)[-1]}"
     if done.returncode or not report.exists():
         raise FileError(f"{file} was not migrated, and is unchanged: {told}")

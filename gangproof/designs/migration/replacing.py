@@ -19,14 +19,14 @@ with explain_platform("a migration"):
 
 
 @cleaning_up_when_ended()
-def migrate(file: Path, words: Sequence[str], old_python: str | None = None) -> str:
+def migrate(file: Path, arguments: Sequence[str], old_python: str | None = None) -> str:
     """Migrate ``file``, and say what was done. At any moment, it is either the whole original or wholly migrated."""
     real = file.resolve()
     try:
         with real.open("rb") as original, tempfile.TemporaryDirectory(prefix=".gangproof-", dir=real.parent) as folder:
             fcntl.flock(original, fcntl.LOCK_EX | fcntl.LOCK_NB)  # a sweep holds this lock while it appends
             migrated = Path(folder, "migrated")
-            told = rewrite(file, migrated, words, old_python)
+            told = rewrite(file, migrated, arguments, old_python)
             if not migrated.exists():
                 return f"{file} needs no migration: {told}."
             kept = _keep(real, Path(folder, "original"))

@@ -70,11 +70,11 @@ def _summary(trials: Sequence[Trial]) -> str:
     how_many = "all" if caught == len(trials) > 1 else f"{caught} of"
     survive = [t.name for t in trials if t.fate is Fate.SURVIVES]
     unknown = [t.name for t in trials if t.fate is Fate.UNKNOWN]
-    words = [f"{how_many} {len(trials)} mutants are caught ({sum(t.seconds for t in trials):.0f} s of exploration)"]
-    words += [f"reported bugs reproduced: {reports}"]
-    words += [f"SURVIVE: {', '.join(survive)}"] if survive else []
-    words += [f"UNKNOWN: {', '.join(unknown)}"] if unknown else []
-    return f"{'; '.join(words)}."
+    clauses = [f"{how_many} {len(trials)} mutants are caught ({sum(t.seconds for t in trials):.0f} s of exploration)"]
+    clauses += [f"reported bugs reproduced: {reports}"]
+    clauses += [f"SURVIVE: {', '.join(survive)}"] if survive else []
+    clauses += [f"UNKNOWN: {', '.join(unknown)}"] if unknown else []
+    return f"{'; '.join(clauses)}."
 
 
 def _breaks(trial: Trial) -> str:

@@ -67,7 +67,7 @@ def try_generated_mutants(
     # Only a spec with a name can be loaded by other processes.
     task = None
     if isinstance(spec, Instance) and isinstance(spec.spec, str):
-        task = _Task(tuple(spec.words), scopes, Path.cwd(), deadline)
+        task = _Task(tuple(spec.arguments), scopes, Path.cwd(), deadline)
     judged: list[JudgedMutant] = []
     for mutant in _judged(jury, task, deadline, workers or os.cpu_count() or 1):
         judged.append(mutant)
@@ -110,7 +110,7 @@ def _judged(jury: Jury, task: _Task | None, deadline: float | None, workers: int
 class _Task:
     """What a worker needs to generate the same mutants. Workers outlive a call, so each task is distinct."""
 
-    words: tuple[str, ...]
+    arguments: tuple[str, ...]
     scopes: bool
     folder: Path
     deadline: float | None
@@ -134,12 +134,12 @@ def _judged_by_workers(jury: Jury, task: _Task, first: int, workers: int) -> Ite
 def _judge_in_worker(task: _Task, number: int, name: str) -> JudgedMutant:
     jury = _jury_of(task)
     if number >= len(jury.mutations) or jury.mutations[number].name != name:
-        raise UsageError(f"{task.words[0]} has changed while its mutants were checked")
+        raise UsageError(f"{task.arguments[0]} has changed while its mutants were checked")
     return jury.judge(number)
 
 
 @functools.lru_cache(maxsize=1)
 def _jury_of(task: _Task) -> Jury:
     os.chdir(task.folder)
-    spec, *assignments = task.words
+    spec, *assignments = task.arguments
     return Jury(_machines(Instance.parse(spec, assignments), task.scopes), task.deadline, threads=1)

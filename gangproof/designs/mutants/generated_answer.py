@@ -25,7 +25,7 @@ FATES: Final = {
 def report_blocks(report: MutationRecord) -> Iterator[Block]:
     """Yield the number of each fate, the survivors with their runs, and the untested guards."""
     yield Lines([heading(report.spec, report.parameters, report.about), _headline(report)])
-    yield Table(("mutants", "fate"), [(f"{len(report.with_fate(fate)):,}", words) for fate, words in FATES.items()])
+    yield Table(("mutants", "fate"), [(f"{len(report.with_fate(fate)):,}", phrase) for fate, phrase in FATES.items()])
     yield from remarks(report)
     for number, survivor in enumerate(report.survivors, 1):
         yield Section(f"Survivor {number}, at {place(survivor)}", survivor_blocks(survivor))
@@ -66,8 +66,8 @@ def survivor_blocks(survivor: JudgedMutant) -> list[Block]:
     assert survivor.trace is not None
     owner = "mutant" if survivor.adds_runs else "spec"
     calls = ", ".join(step.call for step in survivor.trace.steps)
-    opening = f"In the scope {survivor.scope}, only" if survivor.scope else "Only"
-    run = f"{opening} the {owner} has this run of {in_steps(len(survivor.trace))}: {calls}."
+    start = f"In the scope {survivor.scope}, only" if survivor.scope else "Only"
+    run = f"{start} the {owner} has this run of {in_steps(len(survivor.trace))}: {calls}."
     # Each level of the explanation is indented by two spaces.
     why = [Fact((len(line) - len(line.lstrip())) // 2, line.lstrip()) for line in survivor.why.splitlines()]
     return [Lines([survivor.mutation.name, run]), Facts(why)]

@@ -60,11 +60,11 @@ def proof_blocks(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
     verdict = result.outcome.name
     if result.outcome is Outcome.HOLDS and family is not None and family.full is not None:
         verdict += f" for the slice of {family.full.name}"
-    opening: list[Block] = [
+    first_lines: list[Block] = [
         heading(result.spec, changed(result.parameters, result.defaults), result.about),
         Timed(Headline(f"{verdict}: {finding_text(result)}"), Duration(result.seconds), "."),
     ]
-    yield Lines([*opening, *(claim_sentences(violated, is_in_headline=True) if violated else ())])
+    yield Lines([*first_lines, *(claim_sentences(violated, is_in_headline=True) if violated else ())])
     if violated is not None:
         yield from run_blocks(violated, verbose=verbose)
         yield command_block(result)

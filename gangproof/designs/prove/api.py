@@ -33,7 +33,7 @@ from model.parameters.smt.solving import Deadline
 from model.prove.certificate.check import tell_nobody
 from model.prove.certificate.making import make_certificate
 from model.prove.limits import LENGTH, MAX_ATOMS, MAX_K, SAMPLES
-from model.prove.needs import Limits
+from model.prove.needs import ProofLimits
 from model.results.claimed import Method
 from model.results.progress_lines import EarlyVerdict, Notice
 from specs._support.families import family_of, widest_family
@@ -63,7 +63,7 @@ def prove(
     assume: Condition | None = None,
     time_limit: float | None = None,
     certificate: StrPath | None = None,
-    limits: Limits | None = None,
+    limits: ProofLimits | None = None,
     progress: Callable[[str], None] | None = None,
     stop: Callable[[], bool] | None = None,
     **parameters: object,
@@ -131,7 +131,7 @@ def prove(
         progress=progress,
         method=method,
         stop=stop,
-        limits=limits or Limits(max_k or MAX_K, max_atoms),
+        limits=limits or ProofLimits(max_k or MAX_K, max_atoms),
     )
     proof = with_selection(built, replace(proof, warnings=(*proof.warnings, *built.notes)), names)
     proved = Proved(

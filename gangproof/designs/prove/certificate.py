@@ -26,7 +26,7 @@ from gangproof.output.document import (
 )
 from gangproof.output.text import counted
 from model.language.terms.properties import IN_RANGE
-from model.prove.certificate.check import Answer, Checked
+from model.prove.certificate.check import Answer, CheckedCertificate
 from model.prove.certificate.earlier_releases import assumed_properties
 from model.prove.certificate.read import Certified
 from model.results.extent import covered_text
@@ -34,10 +34,10 @@ from model.results.proof_extent import AnySize
 
 
 @dataclass(frozen=True, slots=True)
-class Verified(output.Answer, Checked):
+class Verified(output.Answer, CheckedCertificate):
     """``answer`` says whether the second solver confirms the certificate, and ``problem`` why not."""
 
-    json_format = output.Json("verify-certificate", Checked.to_json)
+    json_format = output.Json("verify-certificate", CheckedCertificate.to_json)
 
     @property
     def exit_status(self) -> int:
@@ -52,7 +52,7 @@ class Verified(output.Answer, Checked):
         yield spec_line(self.certified.spec, self.about)
 
 
-def _headline(checked: Checked) -> str:
+def _headline(checked: CheckedCertificate) -> str:
     claim = _claim_text(checked)
     if checked.answer is Answer.REFUSED:
         return f"REFUSED: not a valid certificate for {claim}: {checked.problem}"
@@ -63,7 +63,7 @@ def _headline(checked: Checked) -> str:
     return f"{verdict}: {claim}: {_evidence_text(checked)}"
 
 
-def _claim_text(checked: Checked) -> str:
+def _claim_text(checked: CheckedCertificate) -> str:
     certified = checked.certified
     properties = counted(len(certified.claims), "property", "properties")
     if checked.any_size is None:
@@ -74,13 +74,13 @@ def _claim_text(checked: Checked) -> str:
     return claim
 
 
-def _evidence_text(checked: Checked) -> str:
+def _evidence_text(checked: CheckedCertificate) -> str:
     method = "proved" if checked.certified.is_for_any_size else f"inductive at k = {checked.certified.k}"
     lemmas = f" with {counted(checked.lemmas, 'lemma')}" if checked.lemmas else ""
     return f"{method}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
 
 
-def _conclusions(checked: Checked) -> list[str]:
+def _conclusions(checked: CheckedCertificate) -> list[str]:
     names = ", ".join(checked.certified.claims)
     if assumed_properties(checked.certified):
         return [

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from gangproof.output.document import Block, Code, Lines, Section
-from model.results.claimed import Search
+from model.results.claimed import SearchElsewhere
 from model.results.proof import Proof
 from model.results.verdict import Outcome
 from model.results.wording import assignment
@@ -37,7 +37,7 @@ def searches_block(proof: Proof) -> Block:
     return Section("A search at other parameters found no violation of the unknown properties:", [Lines(lines)])
 
 
-def _extent(search: Search) -> str:
+def _extent(search: SearchElsewhere) -> str:
     everything, some, with_walks, nothing = _EXTENTS
     if search.is_complete:
         return everything

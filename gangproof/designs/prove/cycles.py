@@ -26,7 +26,7 @@ from model.parameters.shape import Shape
 from model.parameters.tuples import is_numeric
 from model.prove.any_value.prover import Question, prove_any_value
 from model.prove.any_value.violations import violation_row
-from model.results.claimed import Claimed, Search
+from model.results.claimed import Claimed, SearchElsewhere
 from model.results.doubts import hidden_deadlocks
 from model.results.proof import Proof
 from model.results.verdict import Outcome, Verdict
@@ -194,7 +194,7 @@ def _with_violations(proof: Proof, search: Verdict, seconds: float) -> Proof:
     for part in search.scopes:
         coverage = part.verdict.coverage
         drawn: dict[str, Any] = dict(part.scope.parameters)
-        found_by = Search(drawn, coverage.distinct_states, coverage.complete)
+        found_by = SearchElsewhere(drawn, coverage.distinct_states, coverage.complete)
         for result in (*part.verdict.properties, *part.verdict.selection.left_out):
             if result.outcome is not Outcome.VIOLATED:
                 continue

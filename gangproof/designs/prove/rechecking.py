@@ -10,7 +10,7 @@ from gangproof.designs.prove.certificate import Verified
 from gangproof.designs.specs import (
     Instance,
     Spec,
-    command_words,
+    command_arguments,
     current_machine,
     instance_for,
     machine,
@@ -21,7 +21,7 @@ from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import Status, shows_progress
 from model.language import Machine
 from model.parameters.smt.solving import Deadline
-from model.prove.certificate.check import Checked, Tell, tell_nobody
+from model.prove.certificate.check import CheckedCertificate, Tell, tell_nobody
 from model.prove.certificate.earlier_releases import check_in_any_release
 from model.prove.certificate.read import Certified, read_certificate
 from model.results.verdict import changed
@@ -47,20 +47,20 @@ def verify_certificate(
     if spec is None and certified.spec not in SHIPPED:
         raise UsageError(f"{file} certifies {certified.spec}, which is not bundled; give its location as `spec`")
     if spec is None:
-        spec = Instance.parse(certified.spec, certified.in_present_words({}).parameters)
+        spec = Instance.parse(certified.spec, certified.with_present_names({}).parameters)
     tell = progress or tell_nobody
     if certified.is_for_any_size:
         return _verify_for_any_size(certified, _instance(spec, **parameters), Deadline(time_limit), tell)
     if certified.is_for_any_value:
         return _verify_for_any_value(certified, _instance(spec, **parameters), Deadline(time_limit), tell)
     built = current_machine(spec, **parameters)
-    name = [spec] if isinstance(spec, str) else command_words(spec)[:1]
-    words = name and [*name, *format_values(changed(built.parameters, built.defaults)).split()]
-    checked = check_in_any_release(certified.in_present_words(built.parameters), built, words, time_limit, tell)
+    name = [spec] if isinstance(spec, str) else command_arguments(spec)[:1]
+    arguments = name and [*name, *format_values(changed(built.parameters, built.defaults)).split()]
+    checked = check_in_any_release(certified.with_present_names(built.parameters), built, arguments, time_limit, tell)
     return _with_subject(checked, built)
 
 
-def _with_subject(checked: Checked, built: Machine) -> Verified:
+def _with_subject(checked: CheckedCertificate, built: Machine) -> Verified:
     """A certificate of another spec must not get the subject of ``built``."""
     if checked.certified.spec == built.name:
         checked = replace(checked, about=subject_of(built))
@@ -80,7 +80,7 @@ def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Dea
     if certified.assumption:
         instance = assuming(instance, certified.assumption)
     family = family_of(instance, open_values(certified))
-    certified = certified.in_present_words(family.machine.parameters)
+    certified = certified.with_present_names(family.machine.parameters)
     check_not_sliced(family)
     current_machine(family.machine)
     checked = check_certificate(certified, family.build, family.parameters, deadline, tell)

@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 from gangproof.designs.reproduction.translation import (
     File,
     Object,
-    Translation,
+    RunTranslation,
     amounts,
     job,
     manifest,
@@ -20,7 +20,7 @@ from gangproof.designs.reproduction.translation import (
 from specs.kubernetes.parameters import Cycle, Edition, Scoring
 
 
-class Kubernetes(Translation):
+class Kubernetes(RunTranslation):
     """A group is a Job, or single Pods in the order of the run if their requests differ."""
 
     requires = "Kubernetes; for PodGroups, 1.37 with the feature gate GenericWorkload and scheduling.k8s.io/v1beta1"

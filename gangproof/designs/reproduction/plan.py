@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from gangproof.designs.reproduction.runs import Designs, NotExpressible
-from gangproof.designs.reproduction.translation import BOUND, Translation
+from gangproof.designs.reproduction.translation import BOUND, RunTranslation
 from gangproof.output.text import counted
 from model.results.trace import Trace
 from model.results.verdict import PropertyVerdict
@@ -59,7 +59,7 @@ class Plan:
     """``fault`` is None if the pods do not show the violation."""
 
     property: str
-    run: Translation
+    run: RunTranslation
     rounds: Sequence[Round]
     fault: Symptoms | None
 
@@ -77,7 +77,7 @@ def plan_of(designs: Designs, verdict: PropertyVerdict) -> Plan:
     return Plan(name, run, _rounds(run), fault)
 
 
-def _fault(name: str, run: Translation, whole: Trace, violation: int) -> Symptoms | None:
+def _fault(name: str, run: RunTranslation, whole: Trace, violation: int) -> Symptoms | None:
     loop = run.scenes[whole.loop_start :]
     looping = frozenset(_evictions(run, loop))
     bound, pending = run.count(loop[-1], *BOUND), {g for scene in loop for g in run.count(scene, PodState.PENDING)}
@@ -90,7 +90,7 @@ def _fault(name: str, run: Translation, whole: Trace, violation: int) -> Symptom
     return Symptoms(waiting, looping) if waiting or looping else None
 
 
-def _evictions(run: Translation, scenes: Sequence[Scene]) -> Counter[str]:
+def _evictions(run: RunTranslation, scenes: Sequence[Scene]) -> Counter[str]:
     leaving = (run.count(scene, PodState.LEAVING) for scene in scenes)
     return sum((after - before for before, after in itertools.pairwise(leaving)), Counter())
 
@@ -105,7 +105,7 @@ def _leaves_a_node_unused(scene: Scene) -> bool:
     )
 
 
-def _rounds(run: Translation) -> list[Round]:
+def _rounds(run: RunTranslation) -> list[Round]:
     """A round ends when a gang has started since the last input. A finished gang is deleted whole."""
     rounds = [Round(submitted=list(run.count(run.cluster, PodState.PENDING)))]
     submitted, finished, known = set(rounds[0].submitted), set[str](), set[str]()

@@ -7,7 +7,7 @@ from typing import Final
 
 from gangproof.analysis.verification.budget import Budget
 from gangproof.designs.reproduction.kubernetes import Kubernetes
-from gangproof.designs.reproduction.translation import Translation
+from gangproof.designs.reproduction.translation import RunTranslation
 from gangproof.designs.reproduction.volcano import FairShare, PredicateCache, Reclaim
 from gangproof.designs.reproduction.yunikorn import YuniKorn
 from gangproof.runtime.arguments import value_text
@@ -19,7 +19,7 @@ from model.language import Machine
 from model.results.trace import NamedState, Step, Trace, named_state
 from model.semantics import Fault, Instance, Semantics, State
 
-_TRANSLATIONS: Final[dict[str, type[Translation]]] = {
+_TRANSLATIONS: Final[dict[str, type[RunTranslation]]] = {
     "yunikorn_design": YuniKorn,
     "yunikorn_current": YuniKorn,
     "volcano": FairShare,
@@ -116,7 +116,7 @@ class Designs:
                     break
         return Trace(trace.initial, tuple(steps), seen[state])
 
-    def translated(self, trace: Trace, printed: int) -> Translation:
+    def translated(self, trace: Trace, printed: int) -> RunTranslation:
         """Raise NotExpressible at the first step that manifests cannot cause. The user sees ``printed`` steps."""
         shipped, states = self._shipped, list(self._shipped.follow(trace))
         real = f"The real scheduler is like {self._real}"

@@ -30,7 +30,7 @@ class File:
     commands: tuple[str, ...] = ("kubectl apply -f {}",)
 
 
-class Translation(ABC):
+class RunTranslation(ABC):
     """One run of a spec with ``parameters``. ``scenes[i]`` is the state after step i, and steps count from 1."""
 
     requires: ClassVar[str]

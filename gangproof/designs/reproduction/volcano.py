@@ -17,7 +17,7 @@ from gangproof.designs.reproduction.translation import (
     POOL,
     File,
     Object,
-    Translation,
+    RunTranslation,
     amounts,
     job,
     manifest,
@@ -55,7 +55,7 @@ def _template(gang: str, resources: Mapping[str, str], **spec: object) -> Object
     return template(gang, resources, {"scheduling.k8s.io/group-name": gang}, schedulerName="volcano", **spec)
 
 
-class _Volcano(Translation):
+class _Volcano(RunTranslation):
     requires = (
         "Volcano in the namespace volcano-system, whose scheduler has the flag `--node-selector=pool:counterexample`"
     )

@@ -6,7 +6,16 @@ from collections.abc import Iterator, Mapping
 from typing import Any, ClassVar, Final
 
 from gangproof.analysis.editing.text import as_json, as_yaml
-from gangproof.designs.reproduction.translation import POOL, File, Object, Translation, amounts, job, manifest, template
+from gangproof.designs.reproduction.translation import (
+    POOL,
+    File,
+    Object,
+    RunTranslation,
+    amounts,
+    job,
+    manifest,
+    template,
+)
 from model.scene import Name, PodState
 from specs.yunikorn.current.parameters import Recovery, Style
 from specs.yunikorn.design import Policy
@@ -16,7 +25,7 @@ _NO_TIMEOUT: Final = 365 * 24 * 3600
 """The placeholder timeout cannot be turned off."""
 
 
-class YuniKorn(Translation):
+class YuniKorn(RunTranslation):
     """Each task group is a Job. The defaults below are those of the design, which lacks these parameters."""
 
     requires = "YuniKorn in the namespace yunikorn"

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from joblib import Parallel, cpu_count, delayed
 
-from gangproof.designs.specs import command_words
+from gangproof.designs.specs import command_arguments
 from gangproof.designs.sweeps.answer import SWEEP, sweep_blocks, sweep_rows
 from gangproof.designs.sweeps.earlier_releases import earlier_point, needs_migration, upgraded_point
 from gangproof.designs.sweeps.grid import Grid, assignments_of, read_grid
@@ -117,7 +117,7 @@ def sweep(
                 progress(len(done), len(wanted))
     if unmigrated:
         cause = f"today's spec did not give {len(unmigrated):,} of its results"
-        advice = NeedsMigration(results, cause, command_words(instance)[:1])
+        advice = NeedsMigration(results, cause, command_arguments(instance)[:1])
         # A violation that was just found is an answer, whatever the old results say.
         if not any(done[_key(each)].verdict == "violated" for each in left):
             raise advice

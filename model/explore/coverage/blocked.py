@@ -20,7 +20,7 @@ from model.language import Action, Expr, Guard
 from model.language.terms.walking import conjunction, in_text
 from model.language.variations.guards import conditions_of, shown_guard
 from model.lowering.grounding import Grounder
-from model.results.coverage import Blocked, Conjunct
+from model.results.coverage import BlockedAction, Conjunct
 from model.results.node import Node
 from model.semantics import Semantics
 
@@ -77,7 +77,7 @@ class Blockers:
         self._count = count
         self._most_cases = most_cases
 
-    def explain(self, action: Action, states: States) -> Blocked:
+    def explain(self, action: Action, states: States) -> BlockedAction:
         """The conjuncts that block ``action`` in ``states``."""
         guards = _guards_of(action)
         conjuncts = [guard.condition for guard in guards]
@@ -98,7 +98,7 @@ class Blockers:
             nearest = instances[alone.index(most)].arguments if most else None
             false = sum(n for pattern, n in together.items() if not pattern & bit)
             reports.append(Conjunct(text, str(guard.at), false, sum(alone), nearest, most))
-        return Blocked(
+        return BlockedAction(
             action.name,
             len(all_instances),
             len(instances),

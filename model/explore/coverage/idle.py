@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 
 from model.explore.search.budget import Budget
 from model.explore.search.events import Occurrence
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.search.search import Search
 from model.explore.traces.recover import Recovery
 from model.lowering.ground import fixed_cells
@@ -152,7 +152,7 @@ class _Counter:
         if not self._rows:
             return None
         evaluate = self._search.native.predicates_of([self._conditions.no_step_moves])
-        total, nearest = 0, list[Found]()
+        total, nearest = 0, list[StoredState]()
         for shard, start, rows in self._rows:
             states = self._search.shards[shard].states[start:].take(rows, axis=0)
             words = np.empty(len(states), np.uint64)
@@ -160,7 +160,7 @@ class _Counter:
             hits = rows[words != 0]
             total += len(hits)
             if len(hits):
-                nearest.append(Found(shard, start + int(hits[0])))
+                nearest.append(StoredState(shard, start + int(hits[0])))
         if not nearest:
             return None
         at = min(nearest, key=self._search.levels.rank)

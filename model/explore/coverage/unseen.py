@@ -15,7 +15,7 @@ from model.explore.coverage.values import Values
 from model.explore.search.budget import Budget
 from model.explore.search.search import Search
 from model.lowering.grounding import Grounder
-from model.results.coverage import Blocked, Idle, Stuck, Unseen
+from model.results.coverage import BlockedAction, Idle, Stuck, Unseen
 from model.semantics import Semantics
 
 _SAMPLE: Final = 4_000
@@ -49,7 +49,7 @@ def unseen(search: Search, find_idle_steps: Callable[[], IdleSteps], budget: Bud
     grounder = Grounder(machine, search.program.graph)
     most_cases = max(_MIN_CASES, _CASES_PER_STEP * search.transitions)
     never_fired = [a for a, fired in zip(machine.actions, search.fired, strict=True) if a.must_fire and not fired]
-    blocked: list[Blocked] = []
+    blocked: list[BlockedAction] = []
     idle: tuple[Idle, ...] = ()
     stuck: Stuck | None = None
 

@@ -12,7 +12,7 @@ from model.explore.traces.steps import Numbers
 
 
 @dataclass(frozen=True, slots=True)
-class Edge:
+class LoopStep:
     """A step of a loop."""
 
     source: int
@@ -32,7 +32,7 @@ class Loop:
         self._start = start
         # For each node, the edge that first reached it; -1 if unvisited, -2 for the start.
         self._arrival = np.full(len(parts.group), -1, np.int64)
-        self.edges: Final[list[Edge]] = []
+        self.edges: Final[list[LoopStep]] = []
         self.work = 0
         self._always: Masks = parts.enabled[start].copy()
         self._ever: Masks = parts.enabled[start].copy()
@@ -62,7 +62,7 @@ class Loop:
         frontier = np.array([here])
         touched = [frontier]
         arrival[here] = -2
-        edges: list[Edge] = []
+        edges: list[LoopStep] = []
         while True:
             if weak is None:
                 arrived = frontier[frontier == self._start]
@@ -103,7 +103,7 @@ class Loop:
         return numbers
 
 
-def edge_of(parts: FairParts, number: int) -> Edge:
+def edge_of(parts: FairParts, number: int) -> LoopStep:
     """The edge with this number."""
     source = int(np.searchsorted(parts.offsets, number, side="right")) - 1
-    return Edge(source, int(parts.targets[number]), int(parts.instances[number]))
+    return LoopStep(source, int(parts.targets[number]), int(parts.instances[number]))

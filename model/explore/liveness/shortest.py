@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 
 from gangproof.runtime.deadline import OutOfTime
 from model.explore.liveness.fair import FairParts, edges_of
-from model.explore.liveness.lasso import Edge, Loop, edge_of
+from model.explore.liveness.lasso import Loop, LoopStep, edge_of
 from model.explore.search.budget import Budget, OutOfMemory
 from model.explore.traces.steps import Numbers
 
@@ -37,7 +37,7 @@ class ShortLoops:
         self._parts: Final = parts
         self._budget: Final = budget
         self._work = _MAX_WORK
-        self.found: dict[int, list[Edge]] = {}
+        self.found: dict[int, list[LoopStep]] = {}
         self.doubt: str | None = None
         self._greedy(starts[0])
         try:
@@ -86,7 +86,7 @@ class ShortLoops:
         self._work -= loop.work
         self._keep(start, loop.edges)
 
-    def _keep(self, start: int, loop: list[Edge]) -> None:
+    def _keep(self, start: int, loop: list[LoopStep]) -> None:
         least = self._least if self.found else len(loop)
         if len(loop) < least:
             self.found.clear()
@@ -154,7 +154,7 @@ class _LoopSearch:
         self._width: Final = width
         self._seen: Final = np.zeros(len(nodes) << width, np.uint8)
 
-    def shortest(self, start: int, most: int) -> tuple[list[Edge] | None, int]:
+    def shortest(self, start: int, most: int) -> tuple[list[LoopStep] | None, int]:
         """A shortest loop from ``start``, or None if it exceeds ``most`` edges, and the work done."""
         parts, width = self._parts, self._width
         home = int(np.searchsorted(self._nodes, start))
@@ -192,7 +192,7 @@ class _LoopSearch:
         taken = met >> (self._weak + self._strong)
         return np.asarray(((met & self._met) == self._met) & ((enabled & ~taken) == 0), np.bool_)
 
-    def _loop_to(self, levels: list[_Reached], row: int, last: int) -> list[Edge]:
+    def _loop_to(self, levels: list[_Reached], row: int, last: int) -> list[LoopStep]:
         edges = [edge_of(self._parts, last)]
         for level in levels[:0:-1]:
             edges.append(edge_of(self._parts, int(level.edges[row])))
@@ -201,7 +201,7 @@ class _LoopSearch:
         return edges[::-1]
 
 
-def loops_of(parts: FairParts, states: Numbers, budget: Budget) -> tuple[Mapping[int, list[Edge]], str | None]:
+def loops_of(parts: FairParts, states: Numbers, budget: Budget) -> tuple[Mapping[int, list[LoopStep]], str | None]:
     """The shortest loops from the sorted ``states``, by state, and why shorter ones may exist: see `ShortLoops`."""
     nodes = np.searchsorted(parts.states, states).tolist()
     short = ShortLoops(parts, nodes, budget)

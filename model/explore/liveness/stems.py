@@ -13,14 +13,14 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.explore.liveness.region import Region
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.search.search import Search
 from model.explore.traces.endings import Endings
 from model.explore.traces.recover import Recovery
 from model.explore.traces.simplest import FAR, SimpleRun
 from model.explore.traces.steps import Batch, Numbers, Steps
 
-Path = list[tuple[Found, int | None]]
+Path = list[tuple[StoredState, int | None]]
 
 
 class _Level:
@@ -49,7 +49,7 @@ class _Staged(Steps):
         later = self._region.levels[depth] + self.count
         return np.concatenate([super().at_depth(depth), later]) if depth < self._last_start else later
 
-    def found(self, number: int) -> Found:
+    def found(self, number: int) -> StoredState:
         return super().found(number % self.count)
 
     def packed(self, numbers: Numbers) -> NDArray[np.uint64]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 
 from gangproof.runtime.deadline import OUT_OF_MEMORY, Deadline, OutOfRoom
-from gangproof.runtime.deadline import OutOfBudget as OutOfBudget
 from gangproof.runtime.diagnostic import Diagnostic
 from model.explore.search.search import Search
 

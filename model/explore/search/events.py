@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from model.explore.kernels import context as c
-from model.explore.search.levels import Found, Levels
+from model.explore.search.levels import Levels, StoredState
 from model.explore.search.shard import Block
 
 _EVENTS_PER_WORD = 64
@@ -25,7 +25,7 @@ class Occurrence:
     ``instance`` is the number of that step's action with its arguments, or None for an event of the state itself.
     """
 
-    state: Found
+    state: StoredState
     instance: int | None
 
 
@@ -34,7 +34,7 @@ def read_logs(blocks: Iterable[Block], levels: Levels, first: dict[int, Occurren
     for shard, block in enumerate(blocks):
         entries = block.log[: block.words[c.LOG_COUNT]].tolist()
         for word, new_bits, state, instance in entries:
-            found = Occurrence(Found(shard, state), instance if instance >= 0 else None)
+            found = Occurrence(StoredState(shard, state), instance if instance >= 0 else None)
             events = [_EVENTS_PER_WORD * word + bit for bit in range(_EVENTS_PER_WORD) if new_bits >> bit & 1]
             for event in events:
                 if event not in first or levels.rank(found.state) < levels.rank(first[event].state):

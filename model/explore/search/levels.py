@@ -26,7 +26,7 @@ from model.explore.search.shard import Rows, Shard
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class StoredState:
     """A state, identified by its shard and its number there."""
 
     shard: int
@@ -84,14 +84,14 @@ class Levels:
     @property
     def depth(self) -> int:
         """The greatest depth of any state."""
-        latest = [Found(shard, count - 1) for shard, count in enumerate(self._counts()) if count]
+        latest = [StoredState(shard, count - 1) for shard, count in enumerate(self._counts()) if count]
         return max(map(self.depth_of, latest), default=0)
 
-    def depth_of(self, state: Found) -> int:
+    def depth_of(self, state: StoredState) -> int:
         """The length of a shortest path to ``state``."""
         return self.starts.last_at_most(state.shard, state.number)
 
-    def rank(self, state: Found) -> tuple[int, int, int]:
+    def rank(self, state: StoredState) -> tuple[int, int, int]:
         """A sort key that puts the states nearest to an initial state first."""
         return self.depth_of(state), state.number, state.shard
 
@@ -99,7 +99,7 @@ class Levels:
         """The number of states up to and including ``depth`` in each shard."""
         return self.starts[depth + 1] if depth + 1 < len(self.starts) else self._counts()
 
-    def parents_of(self, state: Found) -> list[range]:
+    def parents_of(self, state: StoredState) -> list[range]:
         """A range in each shard. Together they contain a shortest-path predecessor of the non-initial ``state``."""
         batch = self.children.last_at_most(state.shard, state.number)
         batch_ends = self.parents[batch + 1] if batch + 1 < len(self.parents) else self._expanded()

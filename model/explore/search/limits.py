@@ -6,9 +6,7 @@ import os
 from dataclasses import dataclass
 from typing import Final
 
-from gangproof.runtime.deadline import INTERRUPTED as INTERRUPTED
 from gangproof.runtime.deadline import StopReason
-from gangproof.runtime.deadline import out_of_time as out_of_time
 from gangproof.runtime.diagnostic import Diagnostic
 from model.lowering.lower import EventKind
 

@@ -16,7 +16,7 @@ _WORD = 64
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class KeyPosition:
     """The position of a cell in an element's sort key."""
 
     word: int
@@ -33,7 +33,7 @@ class Keys:
 
     elements: tuple[int, ...]
     cells: tuple[tuple[int, ...], ...]
-    places: tuple[Place, ...]
+    places: tuple[KeyPosition, ...]
     words: int
 
 
@@ -50,13 +50,13 @@ def keys_of(machine: Machine, layout: Layout, of: Class) -> Keys:
                 and any(s is of.sort and e == element for s, e in zip(cell.variable.sorts, cell.indices, strict=True))
             )
         )
-    places: list[Place] = []
+    places: list[KeyPosition] = []
     word, used = 0, 0
     for cell in by_element[0]:
         bits = layout.fields[cell].bits
         if used + bits > _WORD:
             word, used = word + 1, 0
-        places.append(Place(word, used, bits))
+        places.append(KeyPosition(word, used, bits))
         used += bits
     return Keys(of.elements, tuple(by_element), tuple(places), word + 1)
 

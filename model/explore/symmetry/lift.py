@@ -13,7 +13,7 @@ from model.language.terms.types import SortType, domain_type
 from model.semantics import Fault, Semantics, State
 
 
-class Run:
+class LiftedRun:
     """Executes a run step by step. ``state`` is the current state."""
 
     def __init__(self, semantics: Semantics, first: State) -> None:
@@ -32,7 +32,7 @@ class Run:
         return number, result, None
 
 
-class Lift(Run):
+class Lift(LiftedRun):
     """Executes a run of canonical states as a run of the machine."""
 
     def __init__(self, semantics: Semantics, canonical: Canonical, first: State) -> None:

@@ -14,10 +14,10 @@ from model.explore.kernels import context as c
 from model.explore.search.budget import Budget
 from model.explore.search.events import Occurrence
 from model.explore.search.initial import initial_batches
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.search.search import Search
 from model.explore.search.shard import instances_of, rows_of
-from model.explore.symmetry.lift import Lift, Run
+from model.explore.symmetry.lift import Lift, LiftedRun
 from model.explore.traces.endings import Endings
 from model.explore.traces.simplest import MAX_STATES, Level, SimpleRun, Simplest
 from model.explore.traces.steps import Steps
@@ -54,13 +54,13 @@ class Recovery:
         self._most_states = most_states
         self._budget = budget
         # Traces to different violations often share a long prefix.
-        self._known: dict[Found, tuple[Found, int]] = {}
+        self._known: dict[StoredState, tuple[StoredState, int]] = {}
         self._last = _Followed((), [], [], [])
         self._machine = search.program.machine
         self._layout = search.program.layout
         self._semantics = Semantics(self._machine)
         self._blocks = search.scratch()
-        self._starts: dict[Found, State] = {}
+        self._starts: dict[StoredState, State] = {}
 
     def simple_trace(
         self, at: Occurrence, event: Event | None = None, most: int | None = None
@@ -108,22 +108,22 @@ class Recovery:
         """A shortest trace to the state of ``at``, followed by the step of its instance if it has one."""
         return self._ending(self.path(at.state), at)[0]
 
-    def _ending(self, path: Sequence[tuple[Found, int | None]], at: Occurrence) -> tuple[Trace, Fault | None]:
+    def _ending(self, path: Sequence[tuple[StoredState, int | None]], at: Occurrence) -> tuple[Trace, Fault | None]:
         return self._follow(path if at.instance is None else [*path, (at.state, at.instance)])
 
-    def along(self, path: Sequence[tuple[Found, int | None]], loop_start: int | None = None) -> Trace:
+    def along(self, path: Sequence[tuple[StoredState, int | None]], loop_start: int | None = None) -> Trace:
         """The trace of ``path``, whose entries are a state and the instance that leads to it."""
         return self._follow(path, loop_start)[0]
 
     def _follow(
-        self, path: Sequence[tuple[Found, int | None]], loop_start: int | None = None
+        self, path: Sequence[tuple[StoredState, int | None]], loop_start: int | None = None
     ) -> tuple[Trace, Fault | None]:
         """Replay ``path``. Returns the trace, and the fault of its last step if any."""
         run = self._run(path[0][0])
         begin = run.state
         numbers = [instance for _, instance in path[1:] if instance is not None]
         states, steps = [], []
-        if type(run) is Run and self._last.begin == begin:
+        if type(run) is LiftedRun and self._last.begin == begin:
             same = _common(numbers, self._last.numbers)
             states, steps = self._last.states[:same], self._last.steps[:same]
             run.state = states[-1] if states else begin
@@ -137,16 +137,16 @@ class Recovery:
         self._last = _Followed(begin, numbers[:sound], states[:sound], steps[:sound])
         return Trace(named_state(self._machine, begin), tuple(steps), loop_start), fault
 
-    def _run(self, first: Found) -> Run:
+    def _run(self, first: StoredState) -> LiftedRun:
         """A run that starts in ``first``, or under symmetry in an initial state of its orbit."""
         canonical = self._search.program.canonical
         if canonical is None:
-            return Run(self._semantics, self._raw(first))
+            return LiftedRun(self._semantics, self._raw(first))
         if first not in self._starts:
             self._starts[first] = self._initial(first)
         return Lift(self._semantics, canonical, self._starts[first])
 
-    def _initial(self, canonical: Found) -> State:
+    def _initial(self, canonical: StoredState) -> State:
         """The first initial state whose canonical form is ``canonical``."""
         search, block = self._search, self._blocks[0]
         wanted = search.shards[canonical.shard].states[canonical.number]
@@ -163,15 +163,15 @@ class Recovery:
                 return self._layout.unpack([int(word) for word in states[row]])
         raise AssertionError(f"{canonical} is the canonical state of no initial one")
 
-    def _raw(self, state: Found) -> tuple[int, ...]:
+    def _raw(self, state: StoredState) -> tuple[int, ...]:
         return self._layout.unpack([int(word) for word in self._search.shards[state.shard].states[state.number]])
 
     def _step(self, number: int, state: State, fault: Fault | None) -> Step:
         return self._semantics.step(self._semantics.instances[number], state, fault)
 
-    def path(self, state: Found) -> list[tuple[Found, int | None]]:
+    def path(self, state: StoredState) -> list[tuple[StoredState, int | None]]:
         """A shortest path to ``state``: each state with the instance that leads to it."""
-        found: list[tuple[Found, int | None]] = []
+        found: list[tuple[StoredState, int | None]] = []
         while self._search.levels.depth_of(state) > 0:
             if state not in self._known:
                 if len(self._known) >= _MAX_KNOWN:
@@ -184,7 +184,7 @@ class Recovery:
         found.append((state, None))
         return found[::-1]
 
-    def _look_back(self, state: Found) -> bool:
+    def _look_back(self, state: StoredState) -> bool:
         """Find the ancestors of ``state`` through many small levels at once. Returns False if there are none such."""
         depth, starts = self._search.levels.depth_of(state), self._search.levels.starts
         low = depth - _LEVELS
@@ -212,7 +212,7 @@ class Recovery:
     def _steps(self) -> Steps:
         return Steps(self._search)
 
-    def _predecessor(self, state: Found) -> tuple[Found, int]:
+    def _predecessor(self, state: StoredState) -> tuple[StoredState, int]:
         search = self._search
         wanted = search.shards[state.shard].states[state.number].copy()
         for shard, parents in enumerate(search.levels.parents_of(state)):
@@ -223,6 +223,6 @@ class Recovery:
                 hits = np.flatnonzero((records[:, :-1] == wanted).all(axis=1))
                 if len(hits):
                     hit = records[hits[:1]]
-                    return Found(shard, first + int(rows_of(hit)[0])), int(instances_of(hit)[0])
+                    return StoredState(shard, first + int(rows_of(hit)[0])), int(instances_of(hit)[0])
                 first = behind
         raise AssertionError(f"{state} has no predecessor")

@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 from gangproof.runtime.deadline import OutOfTime
 from model.explore.search.budget import Budget
 from model.explore.search.events import Occurrence
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.search.search import Search
 from model.explore.traces.changes import Changes, counted
 from model.explore.traces.endings import Endings, Finder, NoEndings
@@ -36,7 +36,7 @@ _MAX_LABELS = 1 << 14
 _FEW_LABELS = 1 << 6
 FAR: Final = np.iinfo(np.int32).max
 
-Path = list[tuple[Found, int | None]]
+Path = list[tuple[StoredState, int | None]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,7 +105,7 @@ class Simplest:
         except (NoEndings, OutOfTime) as error:
             return str(error)
 
-    def run_to(self, state: Found) -> SimpleRun | str:
+    def run_to(self, state: StoredState) -> SimpleRun | str:
         """The same for the runs to one state."""
         refusal = self._take(Occurrence(state, None), self._spare)
         if refusal is not None:

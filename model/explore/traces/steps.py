@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 from model.explore.kernels import context as c
 from model.explore.search.budget import Budget
 from model.explore.search.edges import smallest
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.search.search import Search
 from model.explore.search.shard import Block, instances_of, rows_of
 from model.results.node import Node
@@ -73,10 +73,10 @@ class Steps:
         few = self.count * self._search.program.layout.words <= _COPIED_WORDS
         return np.concatenate([shard.states for shard in self._search.shards]) if few else None
 
-    def found(self, number: int) -> Found:
+    def found(self, number: int) -> StoredState:
         """The state with this number."""
         shard = int(np.searchsorted(self.offsets, number, side="right")) - 1
-        return Found(shard, number - int(self.offsets[shard]))
+        return StoredState(shard, number - int(self.offsets[shard]))
 
     def packed(self, numbers: Numbers) -> NDArray[np.uint64]:
         """The packed states with these numbers, which need not be sorted."""

@@ -25,7 +25,7 @@ Words = tuple[int, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Run:
+class PackedRun:
     """A run's instances and packed states. ``last`` is the instance of the event, if it occurs in a step."""
 
     instances: tuple[int, ...]
@@ -48,7 +48,7 @@ class Shortener:
         self._known: dict[Words, _Expansion] = {}
         self._left = 0
 
-    def shorten(self, event: int, start: Sequence[int], instances: Sequence[int]) -> Run:
+    def shorten(self, event: int, start: Sequence[int], instances: Sequence[int]) -> PackedRun:
         """Shrink the run of ``instances`` from the raw state ``start`` to ``event``."""
         self._left = _MAX_EXPANSIONS
         first = self._pack(start)
@@ -70,7 +70,7 @@ class Shortener:
                 best, size = beside, max(1, len(beside.instances) // 2)
         return best
 
-    def _without(self, event: int, run: Run, size: int) -> Run | None:
+    def _without(self, event: int, run: PackedRun, size: int) -> PackedRun | None:
         """``run`` without a block of ``size`` steps, if it still reaches ``event``."""
         for at in range(0, len(run.instances), size):
             if self._left <= 0:
@@ -80,21 +80,21 @@ class Shortener:
                 return shorter
         return None
 
-    def _replay(self, event: int, state: Words, instances: Sequence[int]) -> Run | None:
+    def _replay(self, event: int, state: Words, instances: Sequence[int]) -> PackedRun | None:
         """Replay ``instances``, skipping disabled ones, until ``event``. None if it is not reached."""
         taken: list[int] = []
         states = [state]
         for instance in (*instances, None):
             expansion = self._expand(state)
             if event in expansion.events:
-                return Run(tuple(taken), tuple(states), expansion.events[event])
+                return PackedRun(tuple(taken), tuple(states), expansion.events[event])
             if instance in expansion.successors:
                 state = expansion.successors[instance]
                 taken.append(instance)
                 states.append(state)
         return None
 
-    def _shortcuts(self, run: Run, *, beside: bool = False) -> Run:
+    def _shortcuts(self, run: PackedRun, *, beside: bool = False) -> PackedRun:
         """A shortest path through the states of ``run``, and with ``beside`` also through their successors."""
         inside = set(run.states)
         if beside:
@@ -120,7 +120,7 @@ class Shortener:
             before, instance = came[states[-1]]
             instances.append(instance)
             states.append(before)
-        return Run(tuple(instances[::-1]), tuple(states[::-1]), run.last)
+        return PackedRun(tuple(instances[::-1]), tuple(states[::-1]), run.last)
 
     def _expand(self, state: Words) -> _Expansion:
         """The successors of a packed state, and the events in it or in its steps."""

@@ -16,7 +16,7 @@ from model.export.enums import enums_of
 from model.export.promela import terms
 from model.export.promela.ground import MOST, Environment, Grounder, NeedsStatements
 from model.export.promela.recurrence import Recurrences, has_never_claim
-from model.export.promela.steps import Flags, Steps
+from model.export.promela.steps import Flags, OptionWriter
 from model.language import Action, Expr, Machine, Property, PropertyKind, SpecError, VariableBase
 from model.language.terms.listed import argument_values
 from model.language.terms.properties import BUILT_IN
@@ -94,7 +94,7 @@ class _Model:
         self.grounder = Grounder(machine, cells, self.members)
         step_claims = [(p, self.flags[p.name]) for p in machine.properties if self._looked_at(p, PropertyKind.STEP)]
         flags_of_steps = Flags(self.flags[_WRITE], self.flags[_RANGE], step_claims)
-        self.steps = Steps(machine, self.grounder, flags_of_steps, self._unused_prefix("new_"), tests_inside)
+        self.steps = OptionWriter(machine, self.grounder, flags_of_steps, self._unused_prefix("new_"), tests_inside)
         recurring = [claim for claim in machine.properties if has_never_claim(claim)]
         self.recurrences = Recurrences(machine, recurring, self.steps, self.fresh) if recurring else None
 

@@ -15,7 +15,7 @@ from collections.abc import Callable, Collection, Iterator
 
 from model.export.promela import terms
 from model.export.promela.ground import Environment
-from model.export.promela.steps import Steps
+from model.export.promela.steps import OptionWriter
 from model.export.promela.terms import Term
 from model.export.promela.writes import Scratch
 from model.language import Action, Machine, Property, PropertyKind
@@ -31,7 +31,9 @@ def has_never_claim(claim: Property) -> bool:
 class Recurrences:
     """Writes the parts of a model that check ``claims``. ``fresh`` reserves a name."""
 
-    def __init__(self, machine: Machine, claims: list[Property], steps: Steps, fresh: Callable[[str], str]) -> None:
+    def __init__(
+        self, machine: Machine, claims: list[Property], steps: OptionWriter, fresh: Callable[[str], str]
+    ) -> None:
         self._machine = machine
         self._steps = steps
         self._instances = Semantics(machine).instances

@@ -23,7 +23,7 @@ class Flags:
     steps: Sequence[tuple[Property, str]]
 
 
-class Steps:
+class OptionWriter:
     """Writes the options of the loop. ``temporary`` is the prefix of the helper variables.
 
     With ``tests_inside``, an option computes its named conditions in statements, and does nothing if one is false.

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from model.export.tla.names import Naming
+from model.export.tla.names import ModuleNames
 from model.language import After, Const, Expr, Ite, Location, Lookup, Machine, Op, Quantified, Read, Symbol
 from model.language.terms.components import Action
 from model.language.terms.definitions import expressions_of, uses_in
@@ -39,7 +39,7 @@ class Definition:
 class Derived:
     """The definitions of a machine, in dependency order."""
 
-    def __init__(self, machine: Machine, naming: Naming) -> None:
+    def __init__(self, machine: Machine, naming: ModuleNames) -> None:
         self._keys: dict[int, tuple[Expr, Key, tuple[Symbol, ...]]] = {}
         self._found: dict[Key, Definition] = {}
         counts: dict[Key, int] = {}

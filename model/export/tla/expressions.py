@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 from model.export.after import without_after
 from model.export.tla.derived import Derived, same
-from model.export.tla.names import Names, Naming, integer, quoted, sort_of
+from model.export.tla.names import ModuleNames, Names, integer, quoted, sort_of
 from model.language import After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.definitions import Definition
 from model.language.terms.expressions import Let
@@ -33,7 +33,7 @@ _ATOM = 20
 class Writer:
     """Writes expressions; notes which helper operators they need."""
 
-    def __init__(self, naming: Naming, derived: Derived) -> None:
+    def __init__(self, naming: ModuleNames, derived: Derived) -> None:
         self.naming = naming
         self.derived = derived
         self.helpers = {name: naming.fresh(name) for name in ("Sum", "Min", "Max")}

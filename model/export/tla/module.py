@@ -13,7 +13,7 @@ from model.export.enums import enums_of
 from model.export.tla.claims import Claims
 from model.export.tla.derived import Derived, expressions, needs_passes
 from model.export.tla.expressions import MOST, WIDTH, Writer, comment, hanging, indented
-from model.export.tla.names import Names, Naming, integer, is_module_name, quoted
+from model.export.tla.names import ModuleNames, Names, integer, is_module_name, quoted
 from model.export.tla.stages import Passes, body_of, condition_lines
 from model.export.tla.updates import Updates
 from model.language import Action, Const, Machine, Sort, SpecError, Table, VariableBase
@@ -43,7 +43,7 @@ class _Module:
     def __init__(self, machine: Machine, name: str | None) -> None:
         _check_numbers(machine)
         self.machine = machine
-        self.naming = Naming(machine, name)
+        self.naming = ModuleNames(machine, name)
         self.derived = Derived(machine, self.naming)
         self.writer = Writer(self.naming, self.derived)
         fresh = self.naming.fresh

@@ -29,7 +29,7 @@ Names = Mapping[int, str]
 """The names of the symbols in scope, by uid."""
 
 
-class Naming:
+class ModuleNames:
     """Unique top-level names of a module. The spec's names take precedence over generated ones."""
 
     def __init__(self, machine: Machine, module: str | None) -> None:

@@ -22,7 +22,7 @@ _IS_ATOM = re.compile(r"\w+(\[[^\[\]]*\])?|~\w+(\[[^\[\]]*\])?")
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class CellUpdate:
     """An update as it applies to a cell with named indices.
 
     ``where`` has equations between names, ``left`` the loops that do not index the cell, and ``names`` all symbols'
@@ -57,7 +57,7 @@ class Updates:
         name = self.writer.naming.of(variable)
         room = WIDTH - len(name) - 5
         if not variable.sorts:
-            places = [Place(u, (), u.binders, self.names) for u in updates]
+            places = [CellUpdate(u, (), u.binders, self.names) for u in updates]
             lines = self._value(places, name, room)
             if variable.domain is bool and not _IS_ATOM.fullmatch(lines[0] if len(lines) == 1 else ""):
                 lines = _parenthesised(lines)
@@ -72,7 +72,9 @@ class Updates:
         parts: list[list[str]] = []
         for update in updates:
             at = ", ".join(self.names[i.uid] for i in update.indices if isinstance(i, Symbol))
-            value = self._value([Place(update, (), update.binders, self.names)], "@", room - len(name) - len(at) - 15)
+            value = self._value(
+                [CellUpdate(update, (), update.binders, self.names)], "@", room - len(name) - len(at) - 15
+            )
             parts.append(hanging(f"![{at}] = ", value))
         opening = f"[{name} EXCEPT "
         flat = opening + ", ".join(p[0] for p in parts) + "]"
@@ -107,7 +109,7 @@ class Updates:
         lines = [f"[{bounds} |->", *indented(value)]
         return [*lines[:-1], lines[-1] + "]"]
 
-    def _place(self, update: Update, indices: Sequence[str], names: Names) -> Place:
+    def _place(self, update: Update, indices: Sequence[str], names: Names) -> CellUpdate:
         """``update`` at ``indices``. A loop that indexes the cell is fixed to that index."""
         inner = dict(names)
         where = []
@@ -119,11 +121,11 @@ class Updates:
                 placed.add(symbol.uid)
             else:
                 where.append(f"{index} = {inner[symbol.uid]}")
-        return Place(update, tuple(where), tuple(b for b in update.binders if b.uid not in placed), inner)
+        return CellUpdate(update, tuple(where), tuple(b for b in update.binders if b.uid not in placed), inner)
 
     # ---- the value of a cell
 
-    def _value(self, places: Sequence[Place], before: str, room: int) -> list[str]:
+    def _value(self, places: Sequence[CellUpdate], before: str, room: int) -> list[str]:
         """The cell's new value, given its value ``before``."""
         added = [self._amount(p, room - len(before) - 5) for p in places if p.update.adds]
         lines = [before]
@@ -136,7 +138,7 @@ class Updates:
             lines = self._assigned(place, lines, room)
         return lines
 
-    def _assigned(self, place: Place, otherwise: list[str], room: int) -> list[str]:
+    def _assigned(self, place: CellUpdate, otherwise: list[str], room: int) -> list[str]:
         update, writer = place.update, self.writer
         if not place.left:
             condition = self._condition(place, room - 3)
@@ -153,7 +155,7 @@ class Updates:
         chosen = f"LET {found} == CHOOSE {writer.member(place.left, inner)} : {holds} IN {value}"
         return _if([exists], [chosen], otherwise, room)
 
-    def _amount(self, place: Place, room: int) -> list[str]:
+    def _amount(self, place: CellUpdate, room: int) -> list[str]:
         """The amount added to the cell."""
         update, writer = place.update, self.writer
         names = writer.naming.bind(place.left, place.names) if place.left else place.names
@@ -173,7 +175,7 @@ class Updates:
         lines = hanging(f"{writer.helper('Sum')}([{writer.bounds(place.left, names)} |-> ", body)
         return [*lines[:-1], lines[-1] + "])"]
 
-    def _condition(self, place: Place, room: int) -> list[str] | None:
+    def _condition(self, place: CellUpdate, room: int) -> list[str] | None:
         """Under which condition the cell is written; None: always."""
         condition = place.update.condition
         always = is_true(condition)
@@ -188,7 +190,7 @@ class Updates:
         parts += [self.writer.block(each, place.names, room - 3) for each in operands(condition, "&")]
         return [line for part in parts for line in hanging("/\\ ", part)]
 
-    def _flat_condition(self, place: Place) -> str:
+    def _flat_condition(self, place: CellUpdate) -> str:
         condition = place.update.condition
         if not place.where:
             return self.writer.flat(condition, place.names)

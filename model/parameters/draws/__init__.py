@@ -7,7 +7,7 @@ invent one.
 - `nearby` draws small sets with one more element. `examples` lists sets that often show a fault, such as the spec's
   `thresholds`, and `strategies` has Hypothesis draw large or related numbers.
 - `search` builds the spec at a set, and `counterexamples` explores it.
-- `screening` covers `batches` of sets around each nearby one, with one compiled `screen`.
+- `nearby_batches` covers `batches` of sets around each nearby one, with one compiled `batch_search`.
 - `small_values` covers every small value, and is the only part that an answer of HOLDS trusts. `sampling` searches
   its box without a build for each set, and `parts` has the smaller boxes to which it falls back.
 - `faults` marks the stuck runs that are poor examples, and `findings` keeps the best one of each property.

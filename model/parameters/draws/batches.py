@@ -1,4 +1,4 @@
-"""What a search of many sets at once has found. Both `screening` and `small_values` search in such batches."""
+"""What a search of many sets at once has found. Both `nearby_batches` and `small_values` search in such batches."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ from model.parameters.budget import Budget
 from model.parameters.cost import SearchCost, cost_to_build
 from model.parameters.points import Build, Point, built
 from model.parameters.tuples import items_of
-from model.results.claimed import Search
+from model.results.claimed import SearchElsewhere
 from model.results.leading import traced_violations
 from model.results.verdict import PropertyVerdict
 from model.results.wording import format_values
@@ -43,7 +43,7 @@ class Found:
 
     machine: Machine
     point: Point
-    search: Search
+    search: SearchElsewhere
     violations: tuple[PropertyVerdict, ...]
     fired: frozenset[str] = frozenset()
     """The actions that the search has taken."""
@@ -78,7 +78,7 @@ class Finder:
         seeks_hidden_deadlocks: bool = False,
     ) -> None:
         self.seeks_hidden_deadlocks: Final = seeks_hidden_deadlocks
-        self.searches: Final[list[Search]] = []
+        self.searches: Final[list[SearchElsewhere]] = []
         self.build: Final = build
         self.given: Final = given
         self.budget: Final = budget
@@ -125,7 +125,7 @@ class Finder:
         is_affordable = cost.to_compile <= _MAX_TO_COMPILE and states >= min(max_states, _MIN_STATES)
         explored = self._explore(reduced, states) if is_affordable else None
         if explored is None:
-            yield Found(machine, point, Search(changes, 0, is_complete=False), ())
+            yield Found(machine, point, SearchElsewhere(changes, 0, is_complete=False), ())
             return
         coverage = explored.verdict.coverage
         self.budget.spent += cost.of(coverage.distinct_states, coverage.transitions)
@@ -159,7 +159,7 @@ class Finder:
 
     def _found(self, machine: Machine, point: Point, explored: Exploration) -> Found:
         coverage = explored.verdict.coverage
-        search = Search(self.changes(point), coverage.distinct_states, coverage.complete)
+        search = SearchElsewhere(self.changes(point), coverage.distinct_states, coverage.complete)
         found = Found(machine, point, search, traced_violations(explored.verdict.properties), coverage.fired)
         if not (self.seeks_hidden_deadlocks and coverage.complete):
             return found

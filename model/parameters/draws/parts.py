@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.parameters.draws.search import in_turns
+from model.parameters.draws.search import round_robin
 from model.parameters.ranges.box import Box, Numbers, parameter_of
 
 LOWEST_TOP: Final = 2
@@ -56,8 +56,8 @@ class Parts:
         A single pair is the whole box, of which only that first part is wanted.
         """
         pairs = list(itertools.combinations(self.parameters, 2))
-        low = in_turns(*(self.up_to(LOWEST_TOP, pair).in_random_order() for pair in pairs))
-        every = in_turns(*(self.whole.varying(pair).in_random_order() for pair in pairs if len(pairs) > 1))
+        low = round_robin(*(self.up_to(LOWEST_TOP, pair).in_random_order() for pair in pairs))
+        every = round_robin(*(self.whole.varying(pair).in_random_order() for pair in pairs if len(pairs) > 1))
         seen = set()
         for numbers in itertools.chain(low, every):
             if numbers not in seen:

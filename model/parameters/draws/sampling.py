@@ -16,7 +16,7 @@ from gangproof.runtime.deadline import OutOfRoom
 from model.language import SpecError
 from model.parameters.budget import Budget, OutOfWork
 from model.parameters.draws.parts import Parts
-from model.parameters.draws.search import in_turns
+from model.parameters.draws.search import round_robin
 from model.parameters.ranges.deciding import Decision
 from model.parameters.ranges.explicit import ExplicitSearch
 from model.parameters.ranges.findings import Findings
@@ -55,7 +55,7 @@ class Sampler:
             # compiled code, but sizes its own batches: the spec rejects fewer of these sets.
             own = copy.copy(explorer)
             of_pairs.append(self._pairs(Decision(program, parts.whole, budget, Findings(), own), own))
-        self.pairs: Final = in_turns(*of_pairs)
+        self.pairs: Final = round_robin(*of_pairs)
         """The batches of the pairs that are left."""
 
     @property
@@ -70,7 +70,7 @@ class Sampler:
 
     def samples(self) -> Iterator[Sample]:
         """Yield both kinds of batch in turn."""
-        return in_turns(self._random_sets(), self._pairs_while_needed())
+        return round_robin(self._random_sets(), self._pairs_while_needed())
 
     def sample(self, decision: Decision, work: float = _PER_BATCH + _PER_SET) -> bool:
         """Search one batch of random sets. Returns False from the first batch for which ``work`` was not enough."""

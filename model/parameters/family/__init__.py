@@ -34,7 +34,8 @@ The argument (the example at the end follows it through):
    not used, and then `values_in_range` is not claimed.
 7. Other parameters. They are called fixed only if they have their given value on every path.
 
-`opening` carries this out for the parameters that `open_family` chooses. With ``--any-size``, those are the sizes.
+`symbolic_evaluation` carries this out for the parameters that `open_family` chooses. With ``--any-size``, those are the
+sizes.
 
 What is assumed, and cannot be shown: the machine depends only on the arguments and on no earlier call, `by_size`
 changes no object, and the function does not inspect gangproof's internals. To catch a spec that breaks this, the open

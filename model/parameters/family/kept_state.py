@@ -29,7 +29,7 @@ from model.language.python.bindings import Captured
 from model.language.python.redirection import code_of
 from model.language.python.source import source_of
 from model.language.terms.environments import Environment, wrapped_by
-from model.parameters.family.places import Place, places, wrapped
+from model.parameters.family.places import LastingPlace, places, wrapped
 
 # Functions and methods whose result shares the items of a container. It is a new container of those items (copying), a
 # container of tuples of them (pairing), or one of them (taking).
@@ -38,7 +38,7 @@ _PAIRING: Final = ("enumerate", "zip", "items")
 _TAKING: Final = ("get", "setdefault", "pop", "next", "min", "max")
 
 
-def kept_state(spec: Callable[..., object]) -> list[Place]:
+def kept_state(spec: Callable[..., object]) -> list[LastingPlace]:
     """Return the places that ``spec`` and the user's functions behind it may write, and also read."""
     functions = [_Function(found) for found in Environment(spec).functions() if owner_of(found).is_users]
     _follow_aliases(functions)
@@ -67,7 +67,7 @@ class _Function:
         The name "f()" stands for the results of every function f, and ".a" for the attribute a of every object.
         """
 
-    def places_of(self, node: ast.AST | None) -> set[Place]:
+    def places_of(self, node: ast.AST | None) -> set[LastingPlace]:
         """Return the places that the value of ``node`` may be, or may hold in new containers."""
         match node:
             case ast.Name(name):
@@ -96,16 +96,18 @@ class _Function:
                 return wrapped(self.places_of(item))
         return set()
 
-    def _items_of(self, *nodes: ast.expr) -> set[Place]:
+    def _items_of(self, *nodes: ast.expr) -> set[LastingPlace]:
         return {item for node in nodes for place in self.places_of(node) for item in place.items()}
 
-    def _results_of(self, call: ast.Call) -> set[Place]:
+    def _results_of(self, call: ast.Call) -> set[LastingPlace]:
         found = {result for place in self.places_of(call.func) for result in place.result()}
         match call.func:
             case ast.Name("globals"):
                 return places("globals", [self._function.__globals__])
             case ast.Name("vars" | "getattr") if call.args:
-                return {Place((place.identity, "any part"), place.name) for place in self.places_of(call.args[0])}
+                return {
+                    LastingPlace((place.identity, "any part"), place.name) for place in self.places_of(call.args[0])
+                }
             case ast.Name(name):
                 sources = call.args
             case ast.Attribute(owner, name):
@@ -131,20 +133,20 @@ class _Function:
                 found.append([ast.unparse(line.target) for line in local.body if isinstance(line, ast.AnnAssign)])
         return found
 
-    def written(self) -> Iterator[Place]:
+    def written(self) -> Iterator[LastingPlace]:
         """Yield the places that it may write."""
         module = id(self._function.__globals__)
-        yield from (Place((module, name), name) for name in self._unexplained)
+        yield from (LastingPlace((module, name), name) for name in self._unexplained)
         for node in self.nodes:
             if isinstance(node, ast.Global):
-                yield from (Place((module, name), name) for name in node.names)
+                yield from (LastingPlace((module, name), name) for name in node.names)
             elif isinstance(node, ast.Nonlocal):
                 cells = zip(code_of(self._function).co_freevars, self._function.__closure__ or (), strict=True)
-                yield from (Place(id(cell), name) for name, cell in cells if name in node.names)
+                yield from (LastingPlace(id(cell), name) for name, cell in cells if name in node.names)
             else:
                 yield from self._changed_by(node)
 
-    def _changed_by(self, node: ast.AST) -> Iterator[Place]:
+    def _changed_by(self, node: ast.AST) -> Iterator[LastingPlace]:
         """Yield the objects that ``node`` itself may change."""
         match node:
             case ast.Subscript(owner, ctx=ast.Store() | ast.Del()) | ast.Attribute(owner, ctx=ast.Store() | ast.Del()):
@@ -178,7 +180,7 @@ class _Function:
         yield from (node.attr for node in self.nodes if isinstance(node, ast.Attribute))
         yield from (node.id for node in self._reads() if isinstance(node, ast.Name))
 
-    def places_read(self) -> set[Place]:
+    def places_read(self) -> set[LastingPlace]:
         """Return the objects that it reads, under whatever name, or through a bound method."""
         found = {place for node in self._reads() for place in self.places_of(node)}
         return found.union(*(places(place.name, wrapped_by(place.value)) for place in found))

@@ -1,4 +1,4 @@
-"""`Place`: an object that outlives a call of a spec's function, with its parts and the uses that may change it.
+"""`LastingPlace`: an object that outlives a call of a spec's function, with its parts and the uses that may change it.
 
 The objects exist when `kept_state` reads the source, so their present contents tell that ``TABLE["burst"]`` is a number
 and ``TABLE["queues"]`` a list. A method counts as a write unless there is a reason to think that it only reads.
@@ -32,7 +32,7 @@ _WRITING_METHODS: Final = frozenset((*dir(list), *dir(set), *dir(dict), *dir(deq
 
 
 @dataclass(frozen=True)
-class Place:
+class LastingPlace:
     """An object or a variable that outlives a call. A new load of its file gives another place."""
 
     identity: Hashable
@@ -42,7 +42,7 @@ class Place:
     wrapping: int = 0
     """How many new containers are around it. ``[TABLE]`` has one, and to change that list does no harm."""
 
-    def items(self) -> set[Place]:
+    def items(self) -> set[LastingPlace]:
         """Return what a subscript or a loop may take out of it."""
         if self.wrapping:
             return {replace(self, wrapping=self.wrapping - 1)}
@@ -55,7 +55,7 @@ class Place:
             return places(self.name, self.value.values())
         return places(self.name, self.value) if isinstance(self.value, list | tuple | set | deque) else {self}
 
-    def attribute(self, name: str) -> set[Place]:
+    def attribute(self, name: str) -> set[LastingPlace]:
         """Return what its attribute ``name`` may be. One that is computed stands for the whole object."""
         found = inspect.getattr_static(self.value, name, _UNKNOWN)
         if isinstance(found, MemberDescriptorType):
@@ -68,7 +68,7 @@ class Place:
         is_computed = self.wrapping or found is _UNKNOWN or hasattr(type(found), "__get__")
         return {self} if is_computed else places(self.name, [found])
 
-    def result(self) -> set[Place]:
+    def result(self) -> set[LastingPlace]:
         """Return what a call of it may give. A cache gives the same object to every caller."""
         if isinstance(self.value, CACHE):
             return {replace(self, value=_UNKNOWN, identity=(self.identity, "result"))}
@@ -108,12 +108,12 @@ class Place:
         return isinstance(self.value, functools.partial)
 
 
-def places(name: str, values: Iterable[object]) -> set[Place]:
+def places(name: str, values: Iterable[object]) -> set[LastingPlace]:
     """Return a place for each of ``values`` that can change, or that holds something which can."""
-    return {Place(id(value), name, value) for value in values if _can_change(value)}
+    return {LastingPlace(id(value), name, value) for value in values if _can_change(value)}
 
 
-def wrapped(found: Iterable[Place]) -> set[Place]:
+def wrapped(found: Iterable[LastingPlace]) -> set[LastingPlace]:
     """Return the places as they are in a new container."""
     return {replace(place, wrapping=place.wrapping + 1) for place in found if place.wrapping < _MAX_WRAPPING}
 

@@ -18,7 +18,7 @@ from model.parameters.building import COST_TO_CALL
 from model.parameters.points import Point
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.chart import Chart
-from model.parameters.ranges.cover import Cover, Opening
+from model.parameters.ranges.cover import Cover, WithPrograms
 from model.parameters.ranges.one_set import PlainCosts
 from model.parameters.ranges.question import Question
 from model.parameters.ranges.spot_checks import Differs
@@ -38,7 +38,7 @@ _SAMPLE: Final = 200
 """So many sets show roughly how many of a box a spec accepts."""
 
 
-class Survey[FactT: Hashable, OpeningT: Opening](Protocol):
+class Survey[FactT: Hashable, BuildT: WithPrograms](Protocol):
     """What a census asks about each set."""
 
     @property
@@ -55,10 +55,10 @@ class Survey[FactT: Hashable, OpeningT: Opening](Protocol):
     def facts_at(self, point: Point) -> Set[FactT]:
         """Decide one set plainly. A rejected one has no facts. Raises OutOfRoom if a limit ends that."""
 
-    def open(self, box: Box, *, assuming: bool) -> OpeningT:
+    def open(self, box: Box, *, assuming: bool) -> BuildT:
         """Open ``box`` with or without the question's assumption. Raises NeedsValues for one parameter."""
 
-    def chart(self, box: Box, opening: OpeningT) -> Chart[FactT]:
+    def chart(self, box: Box, built: BuildT, /) -> Chart[FactT]:
         """Decide all sets of ``box``. Raises OutOfRoom, OutOfTime or OutOfWork."""
 
     def is_exact(self, fact: FactT) -> bool:
@@ -68,7 +68,7 @@ class Survey[FactT: Hashable, OpeningT: Opening](Protocol):
         """The sets whose plain results the answer needs."""
 
 
-class Record[FactT: Hashable](Protocol):
+class FactReceiver[FactT: Hashable](Protocol):
     """Receives each set once."""
 
     def begin(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
@@ -84,19 +84,19 @@ class Record[FactT: Hashable](Protocol):
         """Note sets that have no facts, because they have no machine."""
 
 
-class Census[FactT: Hashable, OpeningT: Opening](Cover[OpeningT]):
+class Census[FactT: Hashable, BuildT: WithPrograms](Cover[BuildT]):
     """Puts the ``survey`` to each set of ``question``."""
 
-    _record: Record[FactT]
+    _record: FactReceiver[FactT]
 
-    def __init__(self, question: Question, survey: Survey[FactT, OpeningT], budget: Budget) -> None:
+    def __init__(self, question: Question, survey: Survey[FactT, BuildT], budget: Budget) -> None:
         super().__init__(budget)
         self._question: Final = question
         self.survey: Final = survey
         self._too_costly: Final[list[Box]] = []
         """The boxes whose diagrams a further census need not try again."""
 
-    def take(self, record: Record[FactT]) -> Diagnostic | None:
+    def take(self, record: FactReceiver[FactT]) -> Diagnostic | None:
         """Give the facts of each set to ``record``. If something ends that early, return the reason."""
         self._record = record
         try:
@@ -126,7 +126,7 @@ class Census[FactT: Hashable, OpeningT: Opening](Cover[OpeningT]):
         costs = self.survey.costs
         return costs.most_steps * _COST_PER_STEP > _DIAGRAMS_SHARE * box.count * costs.work
 
-    def _open(self, box: Box, *, assuming: bool) -> OpeningT:
+    def _open(self, box: Box, *, assuming: bool) -> BuildT:
         return self.survey.open(box, assuming=assuming)
 
     def _cover_set(self, point: Point) -> None:
@@ -135,7 +135,7 @@ class Census[FactT: Hashable, OpeningT: Opening](Cover[OpeningT]):
         else:
             self._record.add_rejected(1)
 
-    def _cover_at_once(self, box: Box, found: OpeningT) -> None:
+    def _cover_at_once(self, box: Box, found: BuildT) -> None:
         # Only a plain build tells a rejection from a mistake in the spec.
         on_each_path = [*found.rejected, *(program.nearest for program in found.programs)]
         for numbers in on_each_path:
@@ -160,7 +160,7 @@ class Census[FactT: Hashable, OpeningT: Opening](Cover[OpeningT]):
         for numbers in plainly:
             self._cover_set(box.point(numbers))
 
-    def _chart(self, box: Box, found: OpeningT) -> Chart[FactT] | None:
+    def _chart(self, box: Box, found: BuildT) -> Chart[FactT] | None:
         """None if the sets are better taken one by one."""
         one_by_one = box.count * (COST_TO_CALL + _accepted_share(box, found) * self.survey.costs.work)
         try:
@@ -183,7 +183,7 @@ class Census[FactT: Hashable, OpeningT: Opening](Cover[OpeningT]):
         return compared
 
 
-def _accepted_share(box: Box, found: Opening) -> float:
+def _accepted_share(box: Box, found: WithPrograms) -> float:
     sample = list(itertools.islice(box.in_random_order(), _SAMPLE))
     accepted = sum(any(program.contains(numbers) for program in found.programs) for numbers in sample)
     return max(1, accepted) / len(sample)

@@ -27,7 +27,7 @@ _MAX_PLAIN: Final = 4
 """So few sets are checked one by one, because one program and its spot checks would cost more."""
 
 
-class Opening(Protocol):
+class WithPrograms(Protocol):
     """What the calls on the open numbers of a box have given."""
 
     @property
@@ -39,7 +39,7 @@ class Opening(Protocol):
         """One set of each path that rejects."""
 
 
-class Cover[OpeningT: Opening](abc.ABC):
+class Cover[BuildT: WithPrograms](abc.ABC):
     """Gives each set to `_cover_set`, or as part of a box to `_cover_at_once`."""
 
     def __init__(self, budget: Budget) -> None:
@@ -60,7 +60,7 @@ class Cover[OpeningT: Opening](abc.ABC):
         """Check one set plainly, without counting it."""
 
     @abc.abstractmethod
-    def _open(self, box: Box, *, assuming: bool) -> OpeningT:
+    def _open(self, box: Box, *, assuming: bool) -> BuildT:
         """Open ``box`` with or without the question's assumption. Raises NeedsValues for one parameter."""
 
     @abc.abstractmethod
@@ -68,7 +68,7 @@ class Cover[OpeningT: Opening](abc.ABC):
         """Decide and count one set."""
 
     @abc.abstractmethod
-    def _cover_at_once(self, box: Box, found: OpeningT) -> None:
+    def _cover_at_once(self, box: Box, found: BuildT) -> None:
         """Decide and count the sets of ``box``."""
 
     def _cover(self, question: Question) -> None:

@@ -93,15 +93,15 @@ class Diagrams:
         for number in _in_order(opened):
             width = (len(opened.box.ranges[number]) - 1).bit_length()
             self.variables[number] = self._manager.add_vars(width)
-        self._turn_to(opened)
+        self._switch_to(opened)
 
     def shared_with(self, opened: OpenProgram) -> Diagrams:
         """Diagrams for another program of the same box. The results of both can be combined, as in ``old & ~new``."""
         other = copy.copy(self)
-        other._turn_to(opened)
+        other._switch_to(opened)
         return other
 
-    def _turn_to(self, opened: OpenProgram) -> None:
+    def _switch_to(self, opened: OpenProgram) -> None:
         self._opened = opened
         bits = {cell: list(map(self._manager.var, self.variables[name]))[::-1] for name, cell in opened.cells.items()}
         self.circuit = Circuit(self._manager.true(), bits, self._usage.count_bit)

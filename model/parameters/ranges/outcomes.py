@@ -123,9 +123,9 @@ class OutcomeSurvey:
         question = self._question if assuming else self._question.without_assumption
         return open_or_narrow(question.build, box, self._budget, self._names)
 
-    def chart(self, box: Box, opening: Opened) -> Chart[SetFact]:
-        diagrams = Diagrams(opening.programs[0], box, self._budget, lambda: None)
-        searched = [Outcomes(program, diagrams.shared_with(program), self._budget) for program in opening.programs]
+    def chart(self, box: Box, built: Opened) -> Chart[SetFact]:
+        diagrams = Diagrams(built.programs[0], box, self._budget, lambda: None)
+        searched = [Outcomes(program, diagrams.shared_with(program), self._budget) for program in built.programs]
         facts: defaultdict[SetFact, Sets] = defaultdict(lambda: diagrams.circuit.false)
         for outcomes in searched:
             facts[ACCEPTED] |= outcomes.sets

@@ -28,6 +28,9 @@ from model.results.node import Node
 _DIVISOR: Final = "it is a divisor"
 """A ground program divides only by constants."""
 
+VALUE_PREFIX: Final = "value of "
+"""Begins the name of the variable that holds an open number, so that it differs from every name in a spec."""
+
 
 class NeedsValues(Exception):
     """No one program stands for all values of ``numbers``, so those of their ``parameters`` must be built in turn.
@@ -206,8 +209,8 @@ def _with_numbers(machine: Machine, computed: list[VariableBase], box: Box) -> M
 
 def _cell_for(number: str, values: range) -> Scalar:
     if values.stop != UNBOUNDED:
-        return Scalar(f"value of {number}", values, values.start)
-    cell = Scalar(f"value of {number}", range(1), values.start)
+        return Scalar(VALUE_PREFIX + number, values, values.start)
+    cell = Scalar(VALUE_PREFIX + number, range(1), values.start)
     cell.domain = values  # no spec could declare it
     return cell
 

@@ -1,7 +1,7 @@
 """Tells a set in which a gang can never fit from one with a fault of the design.
 
 Natural ranges have such sets, as ``size=1..3 capacity=1..3`` does, and every design is stuck in them. The sign is a
-*missing* turn. A *turn* is an action with its first argument, such as ``finish(job2)``. It is missing if it can happen
+*missing* call. A *call* is an action with its first argument, such as ``finish(job2)``. It is missing if it can happen
 in the set nearest to the defaults, and never in this one. That is only a sign, so it changes no outcome. It decides
 which violation is shown first, and how long the search goes on.
 """
@@ -41,20 +41,22 @@ class UsualRuns:
         usual = self.nearest.verdict.coverage.fired
         missing = [name for name, count in verdict.coverage.actions.items() if name in usual and not count]
         if not missing and not all(found.is_known for found in stuck):  # this takes a second search
-            missing = [turn for turn, happens in self._search(machine).items() if turn in self._turns and not happens]
+            missing = [
+                call for call, happens in self._search(machine).items() if call in self._expected_calls and not happens
+            ]
         marked = {found.name: replace(found, missing_actions=tuple(missing)) for found in stuck}
         return replace(verdict, properties=tuple(marked.get(result.name, result) for result in verdict.properties))
 
     def case_in(self, program: Program) -> Case:
         """The case of the sets in which nothing is missing."""
-        return [guard for turn, guard in _guards_of_turns(program).items() if turn in self._turns]
+        return [guard for call, guard in _guards_of_calls(program).items() if call in self._expected_calls]
 
     @functools.cached_property
-    def _turns(self) -> set[str]:
-        return {turn for turn, happens in self._search(self.nearest.machine).items() if happens}
+    def _expected_calls(self) -> set[str]:
+        return {call for call, happens in self._search(self.nearest.machine).items() if happens}
 
     def _search(self, machine: Machine) -> dict[str, bool]:
-        """Whether each turn can happen. The result is empty if a limit ends the search."""
+        """Whether each call can happen. The result is empty if a limit ends the search."""
         budget, bare = self.budget, machine.without_slips()
         bare.properties = []
         exploration = Exploration(
@@ -69,16 +71,16 @@ class UsualRuns:
         budget.spent += SearchCost(bare).of(coverage.distinct_states, coverage.transitions)
         if not coverage.complete:
             return {}
-        guards = _guards_of_turns(search.program)
+        guards = _guards_of_calls(search.program)
         impossible = never_true(search, guards, SearchBudget(search))
-        return {turn: turn not in impossible for turn in guards}
+        return {call: call not in impossible for call in guards}
 
 
-def _guards_of_turns(program: Program) -> dict[str, Node]:
+def _guards_of_calls(program: Program) -> dict[str, Node]:
     semantics, graph = Semantics(program.machine), program.graph
     calls = (semantics.call(instance).partition(",") for instance in semantics.instances)
-    turns = [f"{start}, ...)" if has_more else start for start, has_more, _ in calls]
-    guards: dict[str, list[Node]] = {turn: [] for turn in turns}
+    names = [f"{start}, ...)" if has_more else start for start, has_more, _ in calls]
+    guards: dict[str, list[Node]] = {call: [] for call in names}
     for instance in program.instances:  # it lacks those that are never enabled
-        guards[turns[instance.number]].append(graph.both(instance.conjuncts))
-    return {turn: graph.either(alternatives) for turn, alternatives in guards.items()}
+        guards[names[instance.number]].append(graph.both(instance.conjuncts))
+    return {call: graph.either(alternatives) for call, alternatives in guards.items()}

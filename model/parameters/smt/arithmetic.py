@@ -48,7 +48,7 @@ class Terms:
         return z3.Solver(ctx=self.context) if logic is None else z3.SolverFor(logic, self.context)
 
 
-class Words(Terms):
+class BitVectors(Terms):
     """Two's complement words of ``width`` bits. ``+ - * < <= ==`` of z3 mean what they mean of integers."""
 
     def __init__(self, width: int) -> None:
@@ -81,7 +81,7 @@ class Words(Terms):
 
 
 class Integers(Terms):
-    """Integers instead of `Words`, for engines that reason about inequalities."""
+    """Integers instead of `BitVectors`, for engines that reason about inequalities."""
 
     def variable(self, name: str) -> Formula:
         """An unknown integer."""
@@ -104,7 +104,7 @@ class Integers(Terms):
         return a % self.constant(by)
 
 
-def words_for(nodes: Iterable[Node], domains: Iterable[range] = ()) -> Words:
+def words_for(nodes: Iterable[Node], domains: Iterable[range] = ()) -> BitVectors:
     """Words wide enough for all values of ``nodes`` and ``domains``. The domains cover cells that nothing reads."""
     low, high = 0, 0
     for domain in domains:
@@ -113,4 +113,4 @@ def words_for(nodes: Iterable[Node], domains: Iterable[range] = ()) -> Words:
         low, high = min(low, node.low), max(high, node.high)
         if node.op in ("//", "%"):
             low, high = min(low, node.args[0].low - node.value), max(high, node.value)
-    return Words(max((-low - 1).bit_length() if low < 0 else 0, high.bit_length()) + 1)
+    return BitVectors(max((-low - 1).bit_length() if low < 0 else 0, high.bit_length()) + 1)

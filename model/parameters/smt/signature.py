@@ -66,7 +66,7 @@ class OptionalEnd(Candidate):
     is_upper: bool
 
 
-class Words:
+class Signature:
     """The z3 sorts and functions of one machine. Of the values of the constants in ``open``, and of the ranges of its
     variables, nothing is known but ``known``."""
 

@@ -41,7 +41,7 @@ class Acceptance:
         self.inductive: Final[dict[Candidate, None]] = {}
         """The candidates of all accepted invariants, in order."""
         self._translation: Final = translation
-        self._machine: Final = translation.words.machine
+        self._machine: Final = translation.signature.machine
         self._answers: Final = answers
         self._extent: Final = extent
 
@@ -114,7 +114,7 @@ class Acceptance:
             k=1,
             lemmas=lemmas,
             helped_by=helpers,
-            seconds=self._translation.words.deadline.spent,
+            seconds=self._translation.signature.deadline.spent,
             argument=argument,
         )
         return with_progress_text(claimed, argument, self._machine)

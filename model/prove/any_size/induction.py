@@ -30,7 +30,7 @@ from model.prove.any_size.answers import Answers
 from model.prove.any_size.logic.invariant import Candidate
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.attempts import attempts
-from model.prove.any_size.search.budget import Budget, evaluations_charged_to
+from model.prove.any_size.search.budget import GuessingBudget, evaluations_charged_to
 from model.prove.any_size.search.explanation import GIVEN_UP, Explanation
 from model.prove.any_size.search.history import History
 from model.prove.any_size.search.progress import ProgressSearch, Route, SharedWork, is_proved_in_stages
@@ -60,8 +60,8 @@ class Induction:
         self._answers: Final = answers
         self._refuter: Final = refuter
         self._tell: Final = tell
-        self._deadline: Final = translation.words.deadline
-        self._tries: Final = Tries(Budget(translation.words, effort), answers.is_open)
+        self._deadline: Final = translation.signature.deadline
+        self._tries: Final = Tries(GuessingBudget(translation.signature, effort), answers.is_open)
         self.history: Final = History(self._tries)
         self.acceptance: Final = Acceptance(translation, answers, extent)
         self.explanation: Final = Explanation(translation, self.history, answers, refuter)
@@ -157,7 +157,7 @@ class Induction:
 
     def _attempt_stages(self, support: Support) -> None:
         """Try each `Route` to a proof in stages, such as that by a rank: a number that the steps lower."""
-        machine, answers = self.translation.words.machine, self._answers
+        machine, answers = self.translation.signature.machine, self._answers
         names = [name for name in answers.open if is_proved_in_stages(name, machine)]
         if names and any(claim.remarks.is_auxiliary and answers.is_open(claim.name) for claim in machine.properties):
             # The spec states this invariant only as a lemma, so the stages probably need it. Failing without it costs

@@ -9,7 +9,7 @@ numbers is a *set*. A *map* is a parameter such as ``queue``, whose items are po
 
 Why a proof covers every set of its layout that the spec accepts:
 
-1. `opening` calls `open_box` of the ranges, with no upper end. That gives one ground program for each path through
+1. `layouts` calls `open_box` of the ranges, with no upper end. That gives one ground program for each path through
    the spec's function, in which each open number is a cell that no step writes. The paths that reject are left out.
    The certificate trusts this step too. To catch a spec that breaks its rules, `comparison` tests it on plain builds.
 2. `encoding` states a program over the integers, so nothing overflows. It assumes the conditions of the path, and that

@@ -29,7 +29,7 @@ from model.parameters.smt.solving import Deadline, OutOfTime
 from model.parameters.smt.terms import Unreadable
 from model.parameters.tuples import is_numeric
 from model.prove.any_value.comparison import compare_at_large_values, compare_each_path
-from model.prove.any_value.opening import (
+from model.prove.any_value.layouts import (
     Layout,
     OpenLayout,
     claims_to_prove,
@@ -38,12 +38,20 @@ from model.prove.any_value.opening import (
     open_layout,
 )
 from model.prove.any_value.prover import Decided, Proofs
-from model.prove.certificate.check import Answer, Checked, Tell, first_difference, other_subject, solve, solve_file
+from model.prove.certificate.check import (
+    Answer,
+    CheckedCertificate,
+    Tell,
+    first_difference,
+    other_subject,
+    solve,
+    solve_file,
+)
 from model.prove.certificate.contents import (
+    FilePart,
     Invariant,
     NotCertified,
     OfAll,
-    Part,
     Refuted,
     Written,
     conjunction,
@@ -59,7 +67,7 @@ from model.prove.certificate.syntax import Command, SExpr, quoted, unquoted
 from model.prove.certificate.terms import Terms, is_linear
 from model.prove.certificate.write import text_of
 from model.prove.claims import Claim
-from model.prove.words import Words
+from model.prove.ground_printer import GroundPrinter
 from model.results.extent import covered_text
 from model.results.lemmas import Lemma
 from model.results.proof import Proof
@@ -86,7 +94,7 @@ def certificate_of(proof: Proof, deadline: Deadline, tell: Tell, assumption: str
         raise NotCertified(f"every proof rests on {faulty[0]}, which does not hold")
     names = tuple(name for name in dict.fromkeys([*proofs.covered[0].proved, *NO_FAULT]) if name not in overruled)
     confirmed: list[OpenLayout] = []
-    body: list[Part] = []
+    body: list[FilePart] = []
     lemmas = 0
     for decided in proofs.covered:
         seconds = _FURTHER_SECONDS if confirmed else _GIVEN_SECONDS
@@ -121,7 +129,7 @@ def certificate_of(proof: Proof, deadline: Deadline, tell: Tell, assumption: str
 
 def _confirmed_sections(
     build: Build, decided: Decided, names: Sequence[str], deadline: Deadline, tell: Tell
-) -> list[tuple[list[Part], int]]:
+) -> list[tuple[list[FilePart], int]]:
     """The section of each program, and its number of lemmas. Raises NotCertified unless cvc5 confirms them."""
     try:
         # The order of a program's expressions depends on its properties, so it is opened as verification will.
@@ -131,9 +139,9 @@ def _confirmed_sections(
     sections = []
     for program, attempt in zip(opened.programs, decided.attempts, strict=True):
         used = [lemma for claim in claims_to_prove(program, names) for lemma in attempt.proved[claim.name].lemmas]
-        words = Words(program.machine)
+        printer = GroundPrinter(program.machine)
         lemmas = [
-            Lemma(words.lemma(lemma.clauses, lemma.schema), lemma.atoms, lemma.clauses, lemma.schema)
+            Lemma(printer.lemma(lemma.clauses, lemma.schema), lemma.atoms, lemma.clauses, lemma.schema)
             for lemma in {lemma.clauses: lemma for lemma in used}.values()
         ]
         section = _section(program, names, lemma_formulas(program.machine, lemmas), [lemma.text for lemma in lemmas])
@@ -148,9 +156,9 @@ def _confirmed_sections(
 
 def _header(
     spec: str, parameters: Sequence[str], names: Sequence[str], layouts: Sequence[Layout], assumption: str
-) -> list[Part]:
-    def entry(what: str, key: str, text: str) -> Part:
-        return Part(what, ("set-info", key, quoted(text)))
+) -> list[FilePart]:
+    def entry(what: str, key: str, text: str) -> FilePart:
+        return FilePart(what, ("set-info", key, quoted(text)))
 
     return [
         entry("the version", ":gangproof-certificate", ANY_VALUE_VERSION),
@@ -165,17 +173,17 @@ def _header(
 
 def _section(
     opened: OpenProgram, names: Sequence[str], lemmas: Sequence[SExpr | OfAll], texts: Sequence[str] = ()
-) -> list[Part]:
+) -> list[FilePart]:
     """A script that proves the properties ``names`` in one program, and that no step of it is faulty."""
     claims = claims_to_prove(opened, names)
     definitions = _OpenDefinitions(opened, claims, Invariant(tuple(claim.name for claim in claims), 1, tuple(lemmas)))
     return [
-        Part(
+        FilePart(
             "the logic", ("set-logic", definitions.logic()), ("One path through the spec's function, in one layout.",)
         ),
         *definitions.commands(texts),
         *proof_obligations(claims, definitions.calls_by_action(), k=1),
-        Part("the end of a section", _RESET),
+        FilePart("the end of a section", _RESET),
     ]
 
 
@@ -192,18 +200,18 @@ class _OpenDefinitions(Definitions):
         starts = [term for terms in self._opened.start_nodes.values() for term in terms]
         return super().logic() if is_linear(parts([self._opened.in_region, *ends, *starts])) else "QF_NIA"
 
-    def _declarations(self, state: int) -> Iterator[Part]:
+    def _declarations(self, state: int) -> Iterator[FilePart]:
         yield from super()._declarations(state)
         conditions = [Terms(self._cells, state).of(self._opened.in_region)]
         conditions += [self._is_within_ends(cell, self._cells.cell(cell, state), state) for cell in self._ends]
         comment = "The conditions of this path, and the ranges that depend on the values."
-        yield Part("the conditions on the values", ("assert", conjunction(conditions)), (comment,))
+        yield FilePart("the conditions on the values", ("assert", conjunction(conditions)), (comment,))
 
     def _is_within_ends(self, cell: int, value: SExpr, state: int) -> SExpr:
         least, greatest = map(Terms(self._cells, state).of, self._ends[cell])
         return ("<=", least, value, greatest)
 
-    def _initial_condition(self) -> Part:
+    def _initial_condition(self) -> FilePart:
         cells, terms = self._cells, Terms(self._cells, 0)
         starts: dict[int, list[SExpr]] = {}
         for cell, values in enumerate(self._opened.ordinary_starts()):
@@ -213,7 +221,7 @@ class _OpenDefinitions(Definitions):
         conditions = [disjunction([("=", cells.cell(cell, 0), start) for start in starts[cell]]) for cell in starts]
         body = conjunction([*conditions, terms.of(self._program.initially)])
         definition = ("define-fun", in_state("the start", 0), (), "Bool", body)
-        return Part("the initial condition", definition, ("The initial states, for any values.",))
+        return FilePart("the initial condition", definition, ("The initial states, for any values.",))
 
     def _range_faults(self, state: int) -> Iterator[SExpr]:
         yield from super()._range_faults(state)
@@ -230,7 +238,9 @@ class _OpenDefinitions(Definitions):
 # ---- verifying
 
 
-def check_certificate(certified: Certified, build: Build, machine: Machine, deadline: Deadline, tell: Tell) -> Checked:
+def check_certificate(
+    certified: Certified, build: Build, machine: Machine, deadline: Deadline, tell: Tell
+) -> CheckedCertificate:
     """Check a certificate against the spec ``build``, which takes the numbers. ``machine`` has its other parameters."""
     try:
         checked = _check(certified, build, machine, deadline, tell)
@@ -244,11 +254,11 @@ def check_certificate(certified: Certified, build: Build, machine: Machine, dead
     return replace(checked, seconds=deadline.spent)
 
 
-def _unsolved(certified: Certified, answer: Answer, problem: str) -> Checked:
-    return Checked(certified, answer, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=0)
+def _unsolved(certified: Certified, answer: Answer, problem: str) -> CheckedCertificate:
+    return CheckedCertificate(certified, answer, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=0)
 
 
-def _check(certified: Certified, build: Build, machine: Machine, deadline: Deadline, tell: Tell) -> Checked:
+def _check(certified: Certified, build: Build, machine: Machine, deadline: Deadline, tell: Tell) -> CheckedCertificate:
     layouts = _stated_layouts(certified)
     not_fixed = [name for name in machine.parameters if name not in layouts[0].fixed]
     if (problem := _of_another_spec(certified, layouts, machine, examples=not_fixed)) is not None:
@@ -284,7 +294,7 @@ def _check(certified: Certified, build: Build, machine: Machine, deadline: Deadl
         compare_each_path(build, opened, budget)
     compare_at_large_values(build, covered[0], budget)
 
-    checked = Checked(
+    checked = CheckedCertificate(
         replace(certified, claims=tuple(dict.fromkeys([*certified.claims, *NO_FAULT]))),
         Answer.VERIFIED,
         problem=None,

@@ -1,6 +1,6 @@
 """Tests that an open program is the spec, by comparing it with plain builds of a few sets.
 
-The opening trusts that a spec's machine depends only on its arguments. A function that keeps the first ``quota`` in a
+The proof trusts that a spec's machine depends only on its arguments. A function that keeps the first ``quota`` in a
 global breaks that rule, and its open program then has ``4`` where the quota should be. So at some sets, small and
 large, both must have the same ranges, constants and initial values, and take the same steps from some states.
 """
@@ -20,11 +20,11 @@ from model.parameters.ranges.box import Numbers
 from model.parameters.ranges.program import OpenProgram
 from model.parameters.smt.terms import Unreadable
 from model.parameters.tuples import items_of
-from model.prove.any_value.opening import OpenLayout, point_of
+from model.prove.any_value.layouts import OpenLayout, point_of
 from model.prove.any_value.search.runs import Stepper, initial_states
 from model.prove.claims import claims
 from model.prove.strengthen.samples import Values
-from model.prove.strengthen.steps import Steps
+from model.prove.strengthen.steps import GroundSteps
 from model.results.wording import format_values
 
 type _Cell = tuple[str, tuple[int, ...]]
@@ -125,7 +125,7 @@ class _Behaviour:
     def __init__(self, program: Program, names: Sequence[str]) -> None:
         self.cells: Final[list[_Cell]] = [(cell.variable.name, cell.indices) for cell in program.machine.cells()]
         self._program: Final = program
-        steps = Steps(program)
+        steps = GroundSteps(program)
         self._violations: Final = {claim.name: steps.failing(claim) for claim in claims(program) if claim.name in names}
         self._can_step: Final = steps.sound
         written = [write.value for instance in program.instances for write in instance.writes]

@@ -16,14 +16,14 @@ from model.language import Machine, PropertyKind
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
 from model.parameters.budget import Budget
 from model.parameters.points import Build
-from model.parameters.ranges.program import NeedsValues, OpenProgram
+from model.parameters.ranges.program import VALUE_PREFIX, NeedsValues, OpenProgram
 from model.parameters.smt.solving import Deadline, OutOfTime
 from model.parameters.smt.terms import Unreadable
 from model.prove.any_size.answers import claims_of
 from model.prove.any_value.cases import Cases, unless_always_trivial
 from model.prove.any_value.comparison import compare_at_large_values, compare_each_path
 from model.prove.any_value.induction import Attempt, attempt_induction
-from model.prove.any_value.opening import (
+from model.prove.any_value.layouts import (
     Layout,
     OpenLayout,
     Values,
@@ -37,8 +37,8 @@ from model.prove.any_value.opening import (
 from model.prove.any_value.search.layouts import Layouts
 from model.prove.any_value.search.sampler import Sampler
 from model.prove.any_value.violations import Violations
+from model.prove.ground_printer import GroundPrinter
 from model.prove.hidden_deadlock import MAY_HIDE_DEADLOCK, ONLY_IDLE_STEPS, IdleClaims, idle_claims
-from model.prove.words import Words
 from model.results.claimed import Blocked, Claimed, Method
 from model.results.extent import at_sizes_text
 from model.results.lemmas import Lemma
@@ -361,7 +361,7 @@ class _Prover:
             if name in attempt.proved:
                 helpers |= attempt.proved[name].helped_by
                 for lemma in attempt.proved[name].lemmas:
-                    text = Words(program.machine).lemma(lemma.clauses, lemma.schema).replace("value of ", "")
+                    text = GroundPrinter(program.machine).lemma(lemma.clauses, lemma.schema).replace(VALUE_PREFIX, "")
                     lemmas[text] = Lemma(text, lemma.atoms)
         # A row is also read without the headline, so it names the sizes.
         how = ", ".join(filter(None, ["inductive for every value", at_sizes_text(proofs.covers)]))

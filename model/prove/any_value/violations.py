@@ -12,7 +12,7 @@ from model.language import Machine, SpecError
 from model.language.terms.properties import NO_FAULT
 from model.parameters.budget import Budget
 from model.parameters.points import Build, Point, built
-from model.results.claimed import Claimed, Method, Search
+from model.results.claimed import Claimed, Method, SearchElsewhere
 from model.results.progress_lines import EarlyVerdict
 from model.results.trace import in_steps
 from model.results.verdict import Outcome, PropertyVerdict
@@ -24,7 +24,7 @@ _CONFIRMING_STATES: Final = 2_000_000
 """The sampler follows only some runs, so a plain search may need far more states to reach the same fault."""
 
 
-def violation_row(verdict: PropertyVerdict, found_by: Search, seconds: float) -> Claimed:
+def violation_row(verdict: PropertyVerdict, found_by: SearchElsewhere, seconds: float) -> Claimed:
     """The row of a proof for a violation that a plain search has found."""
     where = f" with {format_values(found_by.parameters)}" if found_by.parameters else ""
     told = replace(verdict, how=f"violated after {in_steps(len(verdict.trace or ()))}{where}")
@@ -76,7 +76,7 @@ class Violations:
         except SpecError:  # it is too large for the explorer, or has no initial state
             return None
         coverage = explored.verdict.coverage
-        search = Search(self.changes(point), coverage.distinct_states, coverage.complete)
+        search = SearchElsewhere(self.changes(point), coverage.distinct_states, coverage.complete)
         for verdict in explored.verdict.properties:
             if verdict.outcome is Outcome.VIOLATED and verdict.name in wanted:
                 (told,) = with_evidence(machine, [verdict])

@@ -18,7 +18,7 @@ from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.certificate.process import NoAnswer, Solver
 from model.prove.certificate.read import Certified, check_order
 from model.prove.certificate.syntax import one_line
-from model.prove.certificate.write import Part, certificate, text_of
+from model.prove.certificate.write import FilePart, certificate, text_of
 from model.prove.claims import claims
 from model.results.errors import FileError
 from model.results.json_types.proofs import CertificateJson
@@ -47,7 +47,7 @@ class Answer(enum.Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Checked:
+class CheckedCertificate:
     """The result for one file. ``problem`` names the check that failed or timed out. ``passed`` of ``checks``
     succeeded."""
 
@@ -92,15 +92,15 @@ class Checked:
 
 def check_certificate(
     certified: Certified, machine: Machine, time_limit: float | None = None, tell: Tell = tell_nobody
-) -> Checked:
+) -> CheckedCertificate:
     """Check a certificate against ``machine``. The answer is UNKNOWN after ``time_limit`` seconds. Raises FileError for
     a malformed lemma, or one that cvc5 rejects."""
     deadline = Deadline(time_limit)
 
     def answer(
         answer: Answer, problem: str | None, lemmas: int, checks: int, passed: int, solver: str | None
-    ) -> Checked:
-        return Checked(certified, answer, problem, lemmas, checks, passed, solver, deadline.spent)
+    ) -> CheckedCertificate:
+        return CheckedCertificate(certified, answer, problem, lemmas, checks, passed, solver, deadline.spent)
 
     # However short the limit is, a small spec gets the time to refuse a certificate of another one.
     lowering = Deadline(None if time_limit is None else max(time_limit, 1))
@@ -133,7 +133,7 @@ class Solved:
     solver: str | None
 
 
-def solve(commands: Sequence[Part], deadline: Deadline, tell: Tell = tell_nobody) -> Solved:
+def solve(commands: Sequence[FilePart], deadline: Deadline, tell: Tell = tell_nobody) -> Solved:
     """Have cvc5 answer the checks among ``commands``, in a process of its own."""
     passed = 0
     names = [part.check for part in commands if part.check is not None]
@@ -155,7 +155,9 @@ def solve(commands: Sequence[Part], deadline: Deadline, tell: Tell = tell_nobody
         return Solved(Answer.VERIFIED, None, passed, solver.version)
 
 
-def solve_file(certified: Certified, commands: Sequence[Part], deadline: Deadline, tell: Tell = tell_nobody) -> Solved:
+def solve_file(
+    certified: Certified, commands: Sequence[FilePart], deadline: Deadline, tell: Tell = tell_nobody
+) -> Solved:
     """Like `solve`, for commands with the lemmas of a file. Raises FileError if cvc5 rejects them."""
     try:
         return solve(commands, deadline, tell)
@@ -210,7 +212,7 @@ def other_subject(certified: Certified, spec: str, expected: tuple[str, ...], kn
     return None if certified.claims else "it claims nothing"
 
 
-def first_difference(certified: Certified, expected: Sequence[Part]) -> str | None:
+def first_difference(certified: Certified, expected: Sequence[FilePart]) -> str | None:
     """Describe the first command that differs from the expected one."""
     for part, command in zip(expected, certified.commands, strict=False):
         if part.expr != command.expr:

@@ -39,7 +39,7 @@ class Invariant:
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class FilePart:
     """A command with its comments. ``what`` describes it in messages, and ``check`` names the check that it answers."""
 
     what: str
@@ -65,7 +65,7 @@ def in_state(name: str, state: int) -> str:
     return symbol(name + "'" * state)
 
 
-def with_heading(heading: str, parts: Iterable[Part]) -> Iterator[Part]:
+def with_heading(heading: str, parts: Iterable[FilePart]) -> Iterator[FilePart]:
     """Yield ``parts``, with ``heading`` as the comment of the first."""
     for position, part in enumerate(parts):
         yield replace(part, comments=(heading,)) if position == 0 else part

@@ -14,9 +14,9 @@ from model.lowering.ground import parts
 from model.lowering.lower import Instance, Program, Write
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.contents import (
+    FilePart,
     Invariant,
     OfAll,
-    Part,
     conjunction,
     disjunction,
     in_state,
@@ -70,7 +70,7 @@ class Definitions:
             calls[actions[step.instance.action].name].append(step.call)
         return {action: texts for action, texts in calls.items() if texts}
 
-    def commands(self, lemma_texts: Sequence[str]) -> Iterator[Part]:
+    def commands(self, lemma_texts: Sequence[str]) -> Iterator[FilePart]:
         """Yield each definition after those that it uses. ``lemma_texts`` become comments."""
         states = range(self._invariant.k + 1)
         yield from with_heading("Values by name.", self._constants())
@@ -97,26 +97,26 @@ class Definitions:
 
     # ---- states
 
-    def _constants(self) -> Iterator[Part]:
+    def _constants(self) -> Iterator[FilePart]:
         for name, value in self._cells.constants.items():
-            yield Part(f"the value {name}", ("define-fun", symbol(name), (), "Int", number(value)))
+            yield FilePart(f"the value {name}", ("define-fun", symbol(name), (), "Int", number(value)))
 
-    def _declarations(self, state: int) -> Iterator[Part]:
+    def _declarations(self, state: int) -> Iterator[FilePart]:
         cells = self._cells
         declarations = []
         domains = []
         for index, shown in enumerate(cells.shown):
             cell = cells.cell(index, state)
-            declarations.append(Part(f"the cell {shown}", ("declare-const", cell, cells.sort(index))))
+            declarations.append(FilePart(f"the cell {shown}", ("declare-const", cell, cells.sort(index))))
             if not cells.boolean[index]:
                 domains.append(cells.is_in_domain(index, cell))
         primes = ", which have " + "'" * state if state else ""
         yield from with_heading(f"The cells of state {state}{primes}.", declarations)
         if domains:
             comment = "Each has a value of its domain. A step that leaves it is a fault: see values_in_range."
-            yield Part("the domains", ("assert", conjunction(domains)), (comment,))
+            yield FilePart("the domains", ("assert", conjunction(domains)), (comment,))
 
-    def _initial_condition(self) -> Part:
+    def _initial_condition(self) -> FilePart:
         machine = self._program.machine
         choices = [choice for variable in machine.variables for _, choice in machine.initial_choices(variable)]
         conditions = []
@@ -127,32 +127,34 @@ class Definitions:
             # The named expressions are defined later, so this one is written without them.
             conditions.append(Terms(self._cells, 0).of(self._program.initially))
         definition = _define_condition("the start", 0, conjunction(conditions))
-        return Part("the initial condition", definition, ("The initial states.",))
+        return FilePart("the initial condition", definition, ("The initial states.",))
 
     # ---- steps
 
-    def _shared_expressions(self, state: int) -> Iterator[Part]:
+    def _shared_expressions(self, state: int) -> Iterator[FilePart]:
         for node in self._shared:
             name = in_state(self._names[node.number], state)
             sort = "Bool" if node.boolean else "Int"
-            yield Part(f"an expression, {name}", ("define-fun", name, (), sort, self._terms[state].written_out(node)))
+            yield FilePart(
+                f"an expression, {name}", ("define-fun", name, (), sort, self._terms[state].written_out(node))
+            )
 
-    def _guards(self, state: int) -> Iterator[Part]:
+    def _guards(self, state: int) -> Iterator[FilePart]:
         terms = self._terms[state]
         for step in self._steps:
             name = f"can {step.call}"
             # Of several equal guards, the first is written out, and the others refer to it.
             defines_name = self._names.get(step.guard.number) == name
             body = terms.written_out(step.guard) if defines_name else terms.of(step.guard)
-            yield Part(f"the guard of {step.call}", _define_condition(name, state, body))
+            yield FilePart(f"the guard of {step.call}", _define_condition(name, state, body))
 
-    def _transitions(self, state: int) -> Iterator[Part]:
+    def _transitions(self, state: int) -> Iterator[FilePart]:
         heading = f"Steps from state {state}: guard, writes and unchanged cells. Faulty steps are excluded."
         yield from with_heading(heading, (self._transition(step, state) for step in self._steps))
         any_step = disjunction([in_state(f"step {step.call}", state) for step in self._steps])
-        yield Part("the steps", _define_condition("some step", state, any_step))
+        yield FilePart("the steps", _define_condition("some step", state, any_step))
 
-    def _transition(self, step: _Step, state: int) -> Part:
+    def _transition(self, step: _Step, state: int) -> FilePart:
         conditions = self._enabled_without_conflict(step, state)
         writes = {write.cell: write.value for write in step.instance.writes}
         for index in range(len(self._cells.cells)):
@@ -161,7 +163,7 @@ class Definitions:
             else:
                 next_value = self._cells.cell(index, state)
             conditions.append(("=", self._cells.cell(index, state + 1), next_value))
-        return Part(f"the step {step.call}", _define_condition(f"step {step.call}", state, conjunction(conditions)))
+        return FilePart(f"the step {step.call}", _define_condition(f"step {step.call}", state, conjunction(conditions)))
 
     def _enabled_without_conflict(self, step: _Step, state: int) -> list[SExpr]:
         """Return the conditions that the guard holds, and that the step writes no cell twice."""
@@ -182,7 +184,7 @@ class Definitions:
 
     # ---- the invariant
 
-    def _invariant_in(self, state: int, lemma_texts: Sequence[str]) -> Iterator[Part]:
+    def _invariant_in(self, state: int, lemma_texts: Sequence[str]) -> Iterator[FilePart]:
         """Yield the lemmas, the claims about a state, and the invariant, which is their conjunction."""
         names = []
         for count, lemma in enumerate(self._invariant.lemmas, 1):
@@ -199,30 +201,32 @@ class Definitions:
                 name = f"claim {claim.name}"
                 holds = self._terms[state].of(self._program.graph.no(claim.state))
                 comment = f"Claim {claim.name} ({claim.kind}), of state {state}."
-                yield Part(f"the {name}", _define_condition(name, state, holds), (comment,))
+                yield FilePart(f"the {name}", _define_condition(name, state, holds), (comment,))
                 names.append(name)
         invariant = conjunction([in_state(name, state) for name in names])
         comment = f"The invariant, in state {state}."
-        yield Part("the invariant", _define_condition("the invariant", state, invariant), (comment,))
+        yield FilePart("the invariant", _define_condition("the invariant", state, invariant), (comment,))
 
-    def _lemma(self, name: str, lemma: SExpr | OfAll, state: int) -> Iterator[Part]:
+    def _lemma(self, name: str, lemma: SExpr | OfAll, state: int) -> Iterator[FilePart]:
         # Lemmas are written about state 0.
         cells = self._cells
         cells_of_state = {cells.cell(index, 0): cells.cell(index, state) for index in range(len(cells.cells))}
         if not isinstance(lemma, OfAll):
-            yield Part(name, _define_condition(name, state, renamed(lemma, cells_of_state)))
+            yield FilePart(name, _define_condition(name, state, renamed(lemma, cells_of_state)))
             return
         # A quantified lemma is one function for all states, which each state applies to its own cells.
         if state == 0:
-            yield Part(name, ("define-fun", symbol(name), lemma.parameters, "Bool", lemma.body))
+            yield FilePart(name, ("define-fun", symbol(name), lemma.parameters, "Bool", lemma.body))
         applications = [
             (symbol(name), *(renamed(cell, cells_of_state) for cell in arguments)) for arguments in lemma.arguments
         ]
-        yield Part(f"{name}, of all elements", _define_condition(f"{name} of all", state, conjunction(applications)))
+        yield FilePart(
+            f"{name}, of all elements", _define_condition(f"{name} of all", state, conjunction(applications))
+        )
 
     # ---- claims about steps
 
-    def _violating_steps(self, claim: Claim, state: int) -> Part:
+    def _violating_steps(self, claim: Claim, state: int) -> FilePart:
         if claim.name == "values_in_range":
             violations = list(self._range_faults(state))
         else:
@@ -234,7 +238,7 @@ class Definitions:
             ]
         definition = _define_condition(f"violates {claim.name}", state, disjunction(violations))
         comment = f"Claim {claim.name} ({claim.kind}): the steps from state {state} that violate it."
-        return Part(f"the claim {claim.name}", definition, (comment,))
+        return FilePart(f"the claim {claim.name}", definition, (comment,))
 
     def _range_faults(self, state: int) -> Iterator[SExpr]:
         """Yield when each step writes a value outside its domain. Conflicting writes count as that fault instead."""
@@ -273,7 +277,7 @@ def _define_condition(name: str, state: int, body: SExpr) -> SExpr:
     return ("define-fun", in_state(name, state), (), "Bool", body)
 
 
-def _defined_before_use(definitions: Sequence[Part]) -> Iterator[Part]:
+def _defined_before_use(definitions: Sequence[FilePart]) -> Iterator[FilePart]:
     """Yield ``definitions`` in their order, but each after those that it uses."""
     waiting = {part.expr[1]: part for part in definitions}
     for name in list(waiting):

@@ -17,7 +17,7 @@ from model.lowering.lower import lower
 from model.parameters.smt.solving import Deadline
 from model.prove.certificate.check import (
     Answer,
-    Checked,
+    CheckedCertificate,
     Tell,
     check_certificate,
     is_same_call,
@@ -33,20 +33,20 @@ from model.results.proof import assumptions
 
 
 def check_in_any_release(
-    certified: Certified, machine: Machine, words: Sequence[str], time_limit: float | None, tell: Tell = tell_nobody
-) -> Checked:
-    """Check the certificate against ``machine``. ``words`` are for `NeedsMigration`."""
+    certified: Certified, machine: Machine, arguments: Sequence[str], time_limit: float | None, tell: Tell = tell_nobody
+) -> CheckedCertificate:
+    """Check the certificate against ``machine``. ``ground_printer`` are for `NeedsMigration`."""
     is_earlier = _may_be_of_an_earlier_spec(certified, machine)
     try:
         checked = check_certificate(certified, machine, time_limit, tell)
     except FileError:  # a lemma has a cell that today's machine lacks
         if not is_earlier:
             raise
-        return _check_newer_spec(certified, machine, words, Deadline(time_limit), tell)
+        return _check_newer_spec(certified, machine, arguments, Deadline(time_limit), tell)
     if checked.answer is not Answer.REFUSED or checked.solver is not None:
         return checked
     if is_earlier:
-        return _check_newer_spec(certified, machine, words, Deadline(time_limit), tell)
+        return _check_newer_spec(certified, machine, arguments, Deadline(time_limit), tell)
     # A file with another spec, other parameters or other claims is refused before its checks are counted.
     if not checked.checks or not _may_have_another_translation(certified, machine):
         return checked
@@ -92,28 +92,28 @@ def _may_be_of_an_earlier_spec(certified: Certified, machine: Machine) -> bool:
 
 
 def _check_newer_spec(
-    certified: Certified, machine: Machine, words: Sequence[str], deadline: Deadline, tell: Tell
-) -> Checked:
+    certified: Certified, machine: Machine, arguments: Sequence[str], deadline: Deadline, tell: Tell
+) -> CheckedCertificate:
     """If the lemmas fail for today's spec, that says nothing about the spec that they were made for."""
     earlier = f"{certified.path} was written for an earlier form of the bundled spec"
     checked = _check_lemmas(certified, machine, deadline, tell)
     if checked.answer is Answer.REFUSED and not _is_stamped(certified):
         cause = f"its lemmas do not prove today's spec ({checked.problem}), so release 0.11.0 must verify it"
-        raise NeedsMigration(certified.path, cause, words)
+        raise NeedsMigration(certified.path, cause, arguments)
     if checked.answer is Answer.REFUSED:
         problem = f"{earlier}, and does not prove the newer spec; prove it again ({checked.problem})"
-        return Checked(
+        return CheckedCertificate(
             certified, Answer.UNKNOWN, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=deadline.spent
         )
     message = f"{earlier}. A newer spec exists, so its lemmas were checked against that one."
     return replace(checked, warnings=(Diagnostic.note(ResultCode.EARLIER_RELEASE, message),))
 
 
-def _check_lemmas(certified: Certified, machine: Machine, deadline: Deadline, tell: Tell) -> Checked:
+def _check_lemmas(certified: Certified, machine: Machine, deadline: Deadline, tell: Tell) -> CheckedCertificate:
     """Make the checks from ``machine`` and the lemmas, whatever else the file has."""
 
-    def refused(problem: str) -> Checked:
-        return Checked(
+    def refused(problem: str) -> CheckedCertificate:
+        return CheckedCertificate(
             certified, Answer.REFUSED, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=deadline.spent
         )
 
@@ -127,7 +127,7 @@ def _check_lemmas(certified: Certified, machine: Machine, deadline: Deadline, te
         return refused(str(error))
     commands = certificate(program, invariant)
     solved = solve_file(certified, commands, deadline, tell)
-    return Checked(
+    return CheckedCertificate(
         certified,
         solved.answer,
         solved.problem,

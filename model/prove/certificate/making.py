@@ -17,9 +17,9 @@ from model.prove.certificate.read import LARGEST, MAX_LEMMAS
 from model.prove.certificate.syntax import SExpr, symbol
 from model.prove.certificate.terms import Terms
 from model.prove.certificate.write import Invariant, OfAll, certificate, renamed, text_of
+from model.prove.ground_printer import GroundPrinter
 from model.prove.needs import all_below
 from model.prove.prover import prove
-from model.prove.words import Words
 from model.results.claimed import Claimed
 from model.results.errors import FileError
 from model.results.lemmas import Lemma
@@ -57,7 +57,7 @@ def make_certificate(machine: Machine, proof: Proof, time_limit: float | None = 
     proved = [answers[name] for name in names]
     longest = max(c.k or 1 for c in proved)
     lemmas = list({lemma.text: lemma for c in proved for lemma in c.lemmas}.values())
-    words = [lemma.text for lemma in lemmas]
+    lemma_texts = [lemma.text for lemma in lemmas]
     formulas = lemma_formulas(machine, lemmas)
     deadline = Deadline(_CVC5_SECONDS if time_limit is None else min(time_limit, _CVC5_SECONDS))
     program = lower(machine)
@@ -71,7 +71,7 @@ def make_certificate(machine: Machine, proof: Proof, time_limit: float | None = 
         return solved.answer is Answer.VERIFIED
 
     k = next(filter(is_enough, range(1, longest + 1)), longest)
-    return Written(text_of(certificate(program, Invariant(names, k, formulas), words)), names, k, len(lemmas))
+    return Written(text_of(certificate(program, Invariant(names, k, formulas), lemma_texts)), names, k, len(lemmas))
 
 
 def _with_no_fault(machine: Machine, proof: Proof, time_limit: float | None) -> dict[str, Claimed] | None:
@@ -114,8 +114,8 @@ def lemma_formulas(machine: Machine, lemmas: Sequence[Lemma]) -> tuple[SExpr | O
         if lemma.schema is None:
             found.append(body)
             continue
-        words, schema = Words(machine, lemma.schema.names), lemma.schema
-        names = {cells.cell(n, 0): symbol(words.cell(n)) for n in schema.cells if cells.cells[n].indices}
+        printer, schema = GroundPrinter(machine, lemma.schema.names), lemma.schema
+        names = {cells.cell(n, 0): symbol(printer.cell(n)) for n in schema.cells if cells.cells[n].indices}
         names |= {cells.cell(n, 0): cells.cell(n, 0) for n in schema.cells if not cells.cells[n].indices}
         parameters = tuple((names[cells.cell(n, 0)], cells.sort(n)) for n in schema.cells)
         arguments = tuple(tuple(cells.cell(n, 0) for n in instance) for instance in schema.instances)

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from model.prove.certificate.contents import Part, disjunction, in_state
+from model.prove.certificate.contents import FilePart, disjunction, in_state
 from model.prove.certificate.syntax import SExpr
 from model.prove.claims import Claim
 
 
-def proof_obligations(claims: Sequence[Claim], calls_by_action: Mapping[str, Sequence[str]], k: int) -> Iterator[Part]:
+def proof_obligations(
+    claims: Sequence[Claim], calls_by_action: Mapping[str, Sequence[str]], k: int
+) -> Iterator[FilePart]:
     """Yield the checks that prove ``claims`` at the induction depth ``k``."""
     state_claims = [claim.name for claim in claims if not claim.of_steps]
     step_claims = [claim.name for claim in claims if claim.of_steps]
@@ -36,7 +38,7 @@ def proof_obligations(claims: Sequence[Claim], calls_by_action: Mapping[str, Seq
         yield from _check(f"no step violates {name} where the invariant holds", [*hypothesis, bad_step])
 
 
-def _base_case(step_claims: Sequence[str], k: int) -> Iterator[Part]:
+def _base_case(step_claims: Sequence[str], k: int) -> Iterator[FilePart]:
     """Check that the first ``k`` states of every run meet the induction hypothesis."""
     run: list[SExpr] = [in_state("the start", 0)]
     for state in range(k):
@@ -58,10 +60,10 @@ def _induction_hypothesis(step_claims: Sequence[str], k: int) -> list[SExpr]:
     return hypothesis
 
 
-def _check(name: str, counterexample: Sequence[SExpr]) -> Iterator[Part]:
+def _check(name: str, counterexample: Sequence[SExpr]) -> Iterator[FilePart]:
     what = f"the check that {name}"
-    yield Part(what, ("push", "1"), (f"Check (expected: unsat): {name}.",))
+    yield FilePart(what, ("push", "1"), (f"Check (expected: unsat): {name}.",))
     for condition in counterexample:
-        yield Part(what, ("assert", condition))
-    yield Part(what, ("check-sat",), check=name)
-    yield Part(what, ("pop", "1"))
+        yield FilePart(what, ("assert", condition))
+    yield FilePart(what, ("check-sat",), check=name)
+    yield FilePart(what, ("pop", "1"))

@@ -73,7 +73,7 @@ class Certified:
         """An error with the file and line."""
         return FileError(f"{self.path}:{line}: {problem}")
 
-    def in_present_words(self, today: Mapping[str, Any]) -> Certified:
+    def with_present_names(self, today: Mapping[str, Any]) -> Certified:
         """Return the certificate as if it had named its parameters like the spec that has those of ``today``."""
 
         def renewed(assignment: str) -> list[str]:

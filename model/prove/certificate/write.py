@@ -13,7 +13,7 @@ from model.language import Machine
 from model.language.storage.digest import digest
 from model.language.storage.lineage import Stamp, present_release
 from model.lowering.lower import Program
-from model.prove.certificate.contents import Invariant, OfAll, Part, renamed
+from model.prove.certificate.contents import FilePart, Invariant, OfAll, renamed
 from model.prove.certificate.definitions import Definitions
 from model.prove.certificate.obligations import proof_obligations
 from model.prove.certificate.syntax import printed, quoted
@@ -38,19 +38,19 @@ def lineage_of(machine: Machine) -> Lineage | None:
     return Lineage(digest(machine.bundled.machine.with_auxiliary())[:16], short)
 
 
-def certificate(program: Program, invariant: Invariant, words: Sequence[str] = ()) -> list[Part]:
-    """All commands. ``words`` are the lemmas in the spec's syntax. Raises KeyError for an unknown claim."""
+def certificate(program: Program, invariant: Invariant, lemma_texts: Sequence[str] = ()) -> list[FilePart]:
+    """All commands. ``ground_printer`` are the lemmas in the spec's syntax. Raises KeyError for an unknown claim."""
     provable = {claim.name: claim for claim in claims(program) if not claim.is_goal}
     proved = [provable[name] for name in invariant.claims]
     definitions = Definitions(program, proved, invariant)
     return [
         *_header(program.machine, invariant, definitions.logic()),
-        *definitions.commands(words),
+        *definitions.commands(lemma_texts),
         *proof_obligations(proved, definitions.calls_by_action(), invariant.k),
     ]
 
 
-def text_of(commands: Sequence[Part]) -> str:
+def text_of(commands: Sequence[FilePart]) -> str:
     """The text of a certificate file."""
     lines = []
     for part in commands:
@@ -60,16 +60,16 @@ def text_of(commands: Sequence[Part]) -> str:
     return "\n".join(lines).lstrip("\n") + "\n"
 
 
-def _header(machine: Machine, invariant: Invariant, logic: str) -> Iterator[Part]:
+def _header(machine: Machine, invariant: Invariant, logic: str) -> Iterator[FilePart]:
     parameters = [f"{name}={typed(value)}" for name, value in machine.parameters.items()]
-    yield Part("the logic", ("set-logic", logic), _introduction(machine, parameters, invariant))
-    yield Part("the version", ("set-info", ":gangproof-certificate", quoted(VERSION)))
-    yield Part("the spec", ("set-info", ":spec", quoted(machine.name)))
+    yield FilePart("the logic", ("set-logic", logic), _introduction(machine, parameters, invariant))
+    yield FilePart("the version", ("set-info", ":gangproof-certificate", quoted(VERSION)))
+    yield FilePart("the spec", ("set-info", ":spec", quoted(machine.name)))
     for parameter in parameters:
-        yield Part("a parameter", ("set-info", ":parameter", quoted(parameter)))
+        yield FilePart("a parameter", ("set-info", ":parameter", quoted(parameter)))
     for name in invariant.claims:
-        yield Part("a claim", ("set-info", ":claim", quoted(name)))
-    yield Part("the steps of induction", ("set-info", ":k", quoted(str(invariant.k))))
+        yield FilePart("a claim", ("set-info", ":claim", quoted(name)))
+    yield FilePart("the steps of induction", ("set-info", ":k", quoted(str(invariant.k))))
 
 
 def _introduction(machine: Machine, parameters: Sequence[str], invariant: Invariant) -> tuple[str, ...]:
@@ -94,4 +94,4 @@ def _introduction(machine: Machine, parameters: Sequence[str], invariant: Invari
     return tuple(lines)
 
 
-__all__ = ["VERSION", "Invariant", "OfAll", "Part", "certificate", "renamed", "text_of"]
+__all__ = ["VERSION", "Invariant", "OfAll", "FilePart", "certificate", "renamed", "text_of"]

@@ -35,15 +35,16 @@ class Horn:
         sorts = [unknown.sort() for unknown in self._state]
         self._reached: Final = z3.Function("reached", *sorts, z3.BoolSort(self._encoding.words.context))
 
-    def invariant(self, claim: Claim, known: Sequence[Node], turn: int, deadline: Deadline) -> list[Node] | None:
+    def invariant(self, claim: Claim, known: Sequence[Node], attempt: int, deadline: Deadline) -> list[Node] | None:
         """Conditions that hold in every reachable state and imply ``claim``, or None if Spacer finds a violation.
 
-        ``known`` are proved invariants. Each ``turn`` has a new seed and twice the work. Raises OutOfTime if undecided.
+        ``known`` are proved invariants. Each ``attempt`` has a new seed and twice the work. Raises OutOfTime if
+        undecided.
         """
         deadline.check()
         engine = self._engine(known)
-        engine.set("spacer.random_seed", turn)
-        words, work = self._encoding.words, _FIRST_WORK << turn
+        engine.set("spacer.random_seed", attempt)
+        words, work = self._encoding.words, _FIRST_WORK << attempt
         try:
             with limited_work(words.context, work), limited(words.context, deadline):
                 answer = engine.query(words.every([*self._somewhere(known), self._violated(claim)]))

@@ -8,16 +8,15 @@ from typing import Final
 from gangproof.runtime.deadline import StopReason
 from model.language import Machine
 from model.lowering.ground import parts
-from model.parameters.smt.arithmetic import Words as Bits
-from model.parameters.smt.arithmetic import words_for
+from model.parameters.smt.arithmetic import BitVectors, words_for
 from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding
+from model.prove.ground_printer import GroundPrinter, atoms_of
 from model.prove.horn.answers import clause_of
 from model.prove.horn.checked import Invariants
 from model.prove.horn.clauses import Horn
 from model.prove.needs import claim_atoms
-from model.prove.words import Words, atoms_of
 from model.results.claimed import Claimed, Method
 from model.results.lemmas import Lemma
 from model.results.node import Node
@@ -25,7 +24,7 @@ from model.results.verdict import Outcome, PropertyVerdict
 
 LONGEST = 1000
 """The longest run searched when Spacer reports a violation."""
-TURNS = 8
+ATTEMPTS = 8
 _MORE_BITS = 8
 
 
@@ -46,16 +45,16 @@ class BySpacer:
         self._horn: Final = Horn(encoding.program)
         # Spacer's sums may be larger than all in the spec.
         domains = [machine.values(cell.variable.domain) for cell in machine.cells()]
-        self._words: Final = Bits(words_for(self._graph.nodes, domains).width + _MORE_BITS)
+        self._words: Final = BitVectors(words_for(self._graph.nodes, domains).width + _MORE_BITS)
         self._invariants: Final = Invariants(Encoding(encoding.program, self._words))
         self._proved: Final[list[Claim]] = []
         self._deadline: Final = deadline
 
-    def ask(self, claim: Claim, turn: int) -> Claimed | Unproved:
-        """Try to prove ``claim``. A later turn has more work and another seed."""
+    def ask(self, claim: Claim, attempt: int) -> Claimed | Unproved:
+        """Try to prove ``claim``. A later attempt has more work and another seed."""
         self._deadline.check()
         try:
-            found = self._horn.invariant(claim, self._known(turn), turn, self._deadline)
+            found = self._horn.invariant(claim, self._known(attempt), attempt, self._deadline)
             if found is None:
                 return Unproved(True, "Spacer reports a violation")
             if words_for(parts(found)).width > self._words.width:
@@ -70,15 +69,15 @@ class BySpacer:
         self._proved.append(claim)
         return self._claimed(claim)
 
-    def _known(self, turn: int) -> list[Node]:
-        """The proved facts. Lemmas do not always help, so they are passed only in every other turn."""
-        lemmas = [] if turn % 2 == 0 else [self._graph.either(clause) for clause in self._invariants.lemmas.values()]
+    def _known(self, attempt: int) -> list[Node]:
+        """The proved facts. Lemmas do not always help, so they are passed only in every other attempt."""
+        lemmas = [] if attempt % 2 == 0 else [self._graph.either(clause) for clause in self._invariants.lemmas.values()]
         return [*lemmas, *(self._graph.no(c.state) for c in self._proved if c.state is not None)]
 
     def _claimed(self, claim: Claim) -> Claimed:
-        words, rests = Words(self._machine), self._invariants.rests_on(claim.name)
+        printer, rests = GroundPrinter(self._machine), self._invariants.rests_on(claim.name)
         used = [self._invariants.lemmas[n] for n in sorted(n for n in rests if isinstance(n, int))]
-        lemmas = tuple(Lemma(words.clause(each), atoms_of(each), (each,)) for each in used)
+        lemmas = tuple(Lemma(printer.clause(each), atoms_of(each), (each,)) for each in used)
         helped = tuple(c.name for c in self._proved if c.name in rests and c is not claim)
         helping = sum(claim_atoms(self._machine, name) for name in helped)
         atoms = sum(lemma.atoms for lemma in lemmas) + helping

@@ -9,7 +9,7 @@ from model.explore import Exploration
 from model.language import Machine
 from model.lowering.lower import Program
 from model.parameters.smt.solving import Deadline
-from model.prove.bounded import Search
+from model.prove.bounded import BoundedSearch
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding
 from model.prove.strengthen.infer import Inference
@@ -26,9 +26,9 @@ class Grounded:
     tell: Callable[[str], None]
     """Reports progress."""
 
-    def runs(self, claims: Sequence[Claim]) -> Search:
+    def runs(self, claims: Sequence[Claim]) -> BoundedSearch:
         """A new search for short runs that violate ``claims``."""
-        return Search(self.encoding, claims, self.deadline)
+        return BoundedSearch(self.encoding, claims, self.deadline)
 
     def inference(self, explored: Exploration) -> Inference:
         """A learner of lemmas from the ``explored`` states."""

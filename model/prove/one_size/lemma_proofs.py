@@ -9,9 +9,9 @@ from collections.abc import Sequence
 
 from model.language import Machine
 from model.prove.claims import Claim
+from model.prove.ground_printer import GroundPrinter
 from model.prove.needs import claim_atoms
 from model.prove.strengthen.learn import Learned
-from model.prove.words import Words
 from model.results.claimed import Claimed, Method
 from model.results.lemmas import Lemma
 from model.results.verdict import Outcome, PropertyVerdict
@@ -24,7 +24,7 @@ def proof_with_lemmas(
 
     ``from_states`` is the number of reachable states if the lemmas were generalised from all of them.
     """
-    rests_on, words = learned.rests_on(claim.name), Words(machine)
+    rests_on, words = learned.rests_on(claim.name), GroundPrinter(machine)
     lemmas = tuple(
         Lemma(words.lemma(lemma.clauses, lemma.schema), lemma.atoms, lemma.clauses, lemma.schema)
         for lemma in learned.lemmas_of(claim.name)

@@ -23,7 +23,7 @@ from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.parameters.smt.solving import OutOfTime
 from model.prove.claims import Claim
-from model.prove.horn.prove import LONGEST, TURNS, BySpacer
+from model.prove.horn.prove import ATTEMPTS, LONGEST, BySpacer
 from model.prove.induction import Induction, Inductive
 from model.prove.needs import claim_atoms
 from model.prove.one_size.grounded import Grounded
@@ -151,13 +151,13 @@ class Methods:
             raise OutOfTime(short.why)
 
     def ask_spacer(self) -> None:
-        """Ask Spacer about each claim, in several turns. Find a trace for each violation that it reports."""
+        """Ask Spacer about each claim, in several attempts. Find a trace for each violation that it reports."""
         grounded = self._grounded
         spacer = BySpacer(self._machine, grounded.encoding, grounded.deadline)
-        for turn in range(TURNS):
+        for attempt in range(ATTEMPTS):
             for claim in self._ledger.provable:
                 grounded.tell(f"running Spacer on {claim.name}  {len(self._ledger.open)} properties open")
-                found = spacer.ask(claim, turn)
+                found = spacer.ask(claim, attempt)
                 if isinstance(found, Claimed):
                     self._answer(found)
                     continue

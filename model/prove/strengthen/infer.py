@@ -68,8 +68,8 @@ class Inference:
                 whole = None if plain is None else plain.learn(_PLAIN_LEMMAS * share, self._progress)
                 learner = learner or self._short(claims)
                 to_the_end = plain is None or (whole is not None and most_atoms is not None)
-                turn = math.inf if to_the_end else share
-                short = learner.learn(self._progress, lemmas * turn, _SHORT_WORK * turn)
+                allowance = math.inf if to_the_end else share
+                short = learner.learn(self._progress, lemmas * allowance, _SHORT_WORK * allowance)
                 share *= 2
             while plain is not None and whole is None and short is not None and short.blocked:
                 whole = plain.learn(_PLAIN_LEMMAS * share, self._progress)

@@ -17,13 +17,13 @@ from model.lowering.ground import Graph
 from model.parameters.smt.solving import Deadline, OutOfTime, ask_also, limited_work, work_done
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding, View
+from model.prove.ground_printer import atoms_of
 from model.prove.needs import all_below, claim_atoms
 from model.prove.strengthen.consecution import Consecution, State
 from model.prove.strengthen.cover import Samples
 from model.prove.strengthen.schema import Clause, Schemas
 from model.prove.strengthen.shrink import Core, Name, Shrinker
-from model.prove.strengthen.steps import Steps
-from model.prove.words import atoms_of
+from model.prove.strengthen.steps import GroundSteps
 from model.results.lemmas import Schema
 
 _FIRST_SHARE: Final = 24
@@ -132,7 +132,7 @@ class Learner:
         self._deadline: Final = deadline
         self._claims: Final = {c.name: c for c in claims}
         self._lemmas: Final[dict[int, Lemma]] = {}
-        self._steps: Final = Steps(encoding.program)
+        self._steps: Final = GroundSteps(encoding.program)
         self._view: Final = View(encoding.state("0"))
         self._consecution: Final = Consecution(encoding, self._view)
         self._begin: Final = encoding.solver()

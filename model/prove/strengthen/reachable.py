@@ -25,7 +25,7 @@ from model.prove.strengthen.learn import Learned, Lemma
 from model.prove.strengthen.samples import States, Values, truth
 from model.prove.strengthen.schema import Clause
 from model.prove.strengthen.shrink import Core, Name
-from model.prove.strengthen.steps import Steps
+from model.prove.strengthen.steps import GroundSteps
 from model.results.node import Node
 
 _Rows = NDArray[np.uint64]
@@ -101,7 +101,7 @@ class ReachableLearner:
         self._solver.add(encoding.in_domains(before), encoding.in_domains(after), z3.Implies(self._stepping, step))
         # For each claim and lemma that is not proved yet, literals that ask for a violation.
         self._open: Final[deque[list[Formula]]] = deque()
-        steps = Steps(encoding.program)
+        steps = GroundSteps(encoding.program)
         for claim in claims:
             deadline.check()
             if claim.state is None:

@@ -13,7 +13,7 @@ from model.prove.claims import Claim
 from model.results.node import Node
 
 
-class Steps:
+class GroundSteps:
     """The steps of ``program``.
 
     Substitution can widen an interval beyond the width of the bit vectors. This is sound: the result is only used under

@@ -120,7 +120,7 @@ def _claim(trace: Trace) -> Iterator[Text]:
         if trace.claim:
             yield Text(f"Expected: {trace.claim}", INK)
         elif trace.evidence and trace.loop_start is not None:
-            yield Text(f"{trace.evidence.heading.removesuffix('. At the end')}.", INK)
+            yield Text(f"{trace.evidence.summary or trace.evidence.heading}.", INK)
 
 
 def _loop(trace: Trace) -> Iterator[Text]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from gangproof.designs.check.coverage import unseen_blocks
 from gangproof.output.text import table, to_text
-from model.results.coverage import Blocked, Conjunct, Taken, Unseen
+from model.results.coverage import BlockedAction, Conjunct, Taken, Unseen
 
 
 def text_of(unseen: Unseen) -> str:
@@ -36,8 +36,8 @@ def test_many_values_never_taken_are_cut() -> None:
 
 def test_a_partial_analysis_names_its_part() -> None:
     conjuncts = tuple(Conjunct(f"{name} > 0", "spec.py:1", 4, 0) for name in "xy")
-    part = Blocked("go", 9, 4, 8, conjuncts, ((0, 1),))
-    whole = Blocked("go", 9, 9, 18, conjuncts, ((0, 1),))
+    part = BlockedAction("go", 9, 4, 8, conjuncts, ((0, 1),))
+    whole = BlockedAction("go", 9, 9, 18, conjuncts, ((0, 1),))
     assert text_of(Unseen((part,), (), (), None)).endswith(
         "Never true together in the first 4 combinations of arguments: x > 0 and y > 0."
     )

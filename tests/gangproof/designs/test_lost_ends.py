@@ -13,7 +13,7 @@ from gangproof.testing import assert_holds
 from model.explore.search.budget import OutOfMemory
 from model.explore.walks.ends import SeenEnds, seen_ends
 from model.language import Machine, Sort, all_, any_, require, weak
-from model.parameters.draws.screening import screened
+from model.parameters.draws.nearby_batches import nearby_batches
 from model.results.doubts import hidden_deadlocks
 
 
@@ -158,7 +158,7 @@ def test_a_batch_whose_ends_are_not_checked_covers_no_set(request):
 
     def covered():
         search = search_around(Instance.parse(spec), fired=(), deadline=Deadline(None), tell=print, fixed=())
-        return next(screened(search)).count
+        return next(nearby_batches(search)).count
 
     assert covered() > 0
     request.getfixturevalue("no_room_for_the_graph")

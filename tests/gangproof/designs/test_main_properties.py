@@ -7,13 +7,13 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
+from gangproof.designs import verdict_text
 from gangproof.designs.prove import answer as proved
 from gangproof.output.text import to_text
 from gangproof.runtime.errors import UsageError
 from gangproof.testing import assert_holds
 from model.language import SpecError, after, all_
 from model.language.storage.digest import digest
-from model.results import headline
 from model.results.main_properties import MAX_LISTED, marked, theorem_of
 from model.results.verdict import Outcome
 from specs._support.loading import load_spec
@@ -99,7 +99,7 @@ def test_a_weakened_property_does_not_claim_its_docstring():
 def test_print_and_the_view_of_a_check_agree(options):
     result = gangproof.check(launcher, **options)
     for text in forms(result):
-        assert headline.finding_text(result) in text
+        assert verdict_text.finding_text(result) in text
         assert result.main_verdicts[0].sentence in text
 
 

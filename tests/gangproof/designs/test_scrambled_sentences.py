@@ -63,8 +63,8 @@ def mistaken(limit: int = 2):
 
     return m
 '''
-KEPT: list[str] = []
-"""Constants that look like sentences, but are code or a part of a stored file."""
+KEPT = ["model.language.python.redirection"]
+"""The constants of this module look like sentences, but are Python that it compiles."""
 
 OWN = [
     "check counters.py:counter limit=1",

@@ -7,7 +7,7 @@ from pathlib import Path
 from model.language import Expr, Machine, require
 from model.lowering.lower import lower
 from model.prove import prove
-from model.prove.certificate.check import Checked, check_certificate
+from model.prove.certificate.check import CheckedCertificate, check_certificate
 from model.prove.certificate.making import certificate_of
 from model.prove.certificate.read import read_certificate
 from model.prove.certificate.syntax import SExpr
@@ -15,7 +15,7 @@ from model.prove.certificate.write import Invariant, certificate, text_of
 from model.prove.claims import claims
 
 
-def checked(text: str, machine: Machine, tmp_path: Path, time_limit: float | None = 60) -> Checked:
+def checked(text: str, machine: Machine, tmp_path: Path, time_limit: float | None = 60) -> CheckedCertificate:
     """The answer about a file with this text."""
     path = tmp_path / "certificate.smt2"
     path.write_text(text, encoding="utf-8")

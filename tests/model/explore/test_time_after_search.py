@@ -12,7 +12,7 @@ from model.explore import Exploration
 from model.explore.judging import Judge
 from model.explore.search.budget import Budget
 from model.explore.search.events import Occurrence
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.traces import recover
 from model.explore.traces.recover import Recovery
 from model.language import Expr, Machine, one_of, require
@@ -122,7 +122,7 @@ def test_a_run_through_many_small_levels_is_a_shortest_one(monkeypatch: pytest.M
         monkeypatch.setattr(recover, "_WINDOW", window)
         found = Recovery(search)
         for shard, count in enumerate(search.counts):
-            state = Found(shard, count - 1)
+            state = StoredState(shard, count - 1)
             trace = found.trace(Occurrence(state, None))
             assert len(trace) == search.levels.depth_of(state) > 1_000
             assert semantics.replay(trace) is None

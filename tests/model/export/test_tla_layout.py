@@ -11,7 +11,7 @@ import pytest
 from model.export.tla import Module, tla
 from model.export.tla.derived import Derived
 from model.export.tla.expressions import Writer, hanging
-from model.export.tla.names import Naming
+from model.export.tla.names import ModuleNames
 from model.language import Const, Expr, Machine, Quantified, Sort, Symbol, implies, ite, when
 from model.language.terms.types import BOOL
 from model.semantics import Semantics
@@ -39,7 +39,7 @@ def marking() -> Machine:
 
 def layouts(expr: Expr) -> set[tuple[str, ...]]:
     machine = marking()
-    naming = Naming(machine, None)
+    naming = ModuleNames(machine, None)
     writer = Writer(naming, Derived(machine, naming))
     return {tuple(writer.block(expr, {}, room)) for room in range(len(writer.flat(expr, {})) + 1)}
 

@@ -14,7 +14,7 @@ from model.prove.encoding import Encoding, View
 from model.prove.strengthen.consecution import Consecution
 from model.prove.strengthen.samples import Values
 from model.prove.strengthen.shrink import Name
-from model.prove.strengthen.steps import Steps
+from model.prove.strengthen.steps import GroundSteps
 from model.results.node import Node
 from model.semantics import Fault, Semantics
 
@@ -65,7 +65,7 @@ def test_cores_and_counterexamples_are_right(seed: int, solvers: int, monkeypatc
     chance, machine = random.Random(seed), three_places()
     program, s = lower(machine), Semantics(machine)
     conditions = [random_condition(program, chance) for _ in range(8)]
-    encoding, steps, graph = Encoding(program), Steps(program), program.graph
+    encoding, steps, graph = Encoding(program), GroundSteps(program), program.graph
     consecution = Consecution(encoding, View(encoding.state("0")))
     for number, holds in enumerate(conditions):
         consecution.add(number, holds, graph.either(steps.into(graph.no(holds))), chance.randint(1, 3))
@@ -92,4 +92,4 @@ def test_steps_that_keep_a_total_are_not_asked_about() -> None:
     program = lower(three_places())
     graph = program.graph
     total = graph.fold(graph.add, [graph.cell(n, VALUES, False) for n in range(3)])
-    assert len(Steps(program).into(graph.equal(total, graph.const(1)))) == len(["arrive", "leave"])
+    assert len(GroundSteps(program).into(graph.equal(total, graph.const(1)))) == len(["arrive", "leave"])

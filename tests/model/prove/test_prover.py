@@ -18,7 +18,7 @@ from model.prove.certificate.making import write_certificate
 from model.prove.certificate.read import read_certificate
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
-from model.prove.needs import Limits, claim_atoms
+from model.prove.needs import ProofLimits, claim_atoms
 from model.results.claimed import Claimed, Method
 from model.results.verdict import Outcome
 from model.semantics import Semantics
@@ -208,17 +208,17 @@ def far(steps: int) -> Machine:
 
 
 def test_more_steps_than_five_are_no_proof_unless_that_is_asked_for() -> None:
-    def answer(k: int, limits: Limits) -> Claimed:
+    def answer(k: int, limits: ProofLimits) -> Claimed:
         return prove(far(6), strengthen=False, most_k=k, length=8, limits=limits)["not_there"]
 
-    beyond = answer(15, Limits())
+    beyond = answer(15, ProofLimits())
     assert (beyond.verdict.outcome, beyond.k) == (Outcome.UNKNOWN, 7)
     assert beyond.verdict.how == "inductive at k = 7, which exceeds --max-k 5"
-    raised = answer(15, Limits(k=7))
+    raised = answer(15, ProofLimits(k=7))
     assert raised.verdict.outcome is Outcome.HOLDS
     assert raised.verdict.how == "inductive at k = 7"
-    assert answer(15, Limits(k=6)).verdict.outcome is Outcome.UNKNOWN
-    assert answer(5, Limits()).k is None
+    assert answer(15, ProofLimits(k=6)).verdict.outcome is Outcome.UNKNOWN
+    assert answer(5, ProofLimits()).k is None
 
 
 def test_more_atoms_than_allowed_are_no_proof() -> None:
@@ -228,7 +228,7 @@ def test_more_atoms_than_allowed_are_no_proof() -> None:
     least, most = min(atoms.values()), max(atoms.values())
     assert 0 < least < most - 1 < 200
     for allowed in (least - 1, least):
-        fewer = prove(gang(), limits=Limits(atoms=allowed))
+        fewer = prove(gang(), limits=ProofLimits(atoms=allowed))
         assert fewer.outcome is Outcome.UNKNOWN
         for claim in fewer.claimed:
             too_many = atoms.get(claim.verdict.name, 0) > allowed

@@ -19,7 +19,7 @@ from model.prove.certificate.making import write_certificate
 from model.prove.certificate.read import read_certificate
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
-from model.prove.needs import Limits
+from model.prove.needs import ProofLimits
 from model.prove.strengthen import infer
 from model.prove.strengthen.reachable import ReachableLearner, Separator
 from model.prove.strengthen.samples import States, Values
@@ -155,7 +155,7 @@ def test_an_incomplete_exploration_is_not_taken_for_the_reachable_set() -> None:
 
 
 def test_a_limit_on_atoms_applies_only_if_given() -> None:
-    assert prove(orbit(), most_k=1, limits=Limits(atoms=2)).outcome is Outcome.UNKNOWN
+    assert prove(orbit(), most_k=1, limits=ProofLimits(atoms=2)).outcome is Outcome.UNKNOWN
 
 
 @pytest.mark.extended

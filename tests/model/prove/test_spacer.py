@@ -165,7 +165,7 @@ def test_named_values_are_shown_by_name() -> None:
 @pytest.mark.parametrize("spec", ["gang", "coscheduling"])
 def test_a_shipped_spec_is_never_answered_wrongly(spec: str, monkeypatch: pytest.MonkeyPatch) -> None:
     # Each turn doubles the work on the open properties.
-    monkeypatch.setattr(methods, "TURNS", example_count(1, full=methods.TURNS))
+    monkeypatch.setattr(methods, "ATTEMPTS", example_count(1, full=methods.ATTEMPTS))
     machine = load_spec(spec, [])
     proof = prove(machine, method=Method.SPACER, time_limit=300)
     assert proof.outcome in (Outcome.HOLDS, Outcome.UNKNOWN)

@@ -10,10 +10,10 @@ from model.explore import Exploration
 from model.language import Expr, Machine, implies, one_of, require
 from model.lowering.lower import lower
 from model.prove import prove
+from model.prove.ground_printer import GroundPrinter
 from model.prove.strengthen.equalities import equalities
 from model.prove.strengthen.samples import Values
-from model.prove.strengthen.steps import Steps
-from model.prove.words import Words
+from model.prove.strengthen.steps import GroundSteps
 from model.results.claimed import Method
 from model.results.verdict import Outcome
 from model.semantics import Fault, Semantics
@@ -53,7 +53,7 @@ def test_sums_are_found_and_prove_what_rests_on_them() -> None:
     machine = tokens()
     program = lower(machine)
     found = equalities(program, Exploration(machine).states)
-    assert [Words(machine).of(node) for node in found] == ["here + there == 10"]
+    assert [GroundPrinter(machine).of(node) for node in found] == ["here + there == 10"]
     proof = prove(machine, most_k=1)
     assert proof.outcome is Outcome.HOLDS
     claimed = proof["nothing_is_lost"]
@@ -74,7 +74,7 @@ def test_an_equality_must_hold_in_all_samples() -> None:
 @given(machines(60))
 def test_preconditions_are_over_the_state_before(machine: Machine) -> None:
     program = lower(machine)
-    steps, s = Steps(program), Semantics(machine)
+    steps, s = GroundSteps(program), Semantics(machine)
     states = sorted(explore(machine).distance)
     for _, bad in program.state_events[:3]:
         into = Values(steps.into(bad))

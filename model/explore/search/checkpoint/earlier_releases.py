@@ -53,11 +53,11 @@ from model.results.doubts import ResultCode
 
 
 def machine_to_resume(
-    path: Path, machine: Machine, words: Sequence[str] = ()
+    path: Path, machine: Machine, arguments: Sequence[str] = ()
 ) -> tuple[Machine, tuple[Diagnostic, ...]]:
     """Return the form of ``machine`` that the checkpoint was written for, and a warning if that is an earlier one.
 
-    If there is none, return ``machine``, for which `mismatch` gives the reason. ``words`` are for `NeedsMigration`.
+    If there is none, return ``machine``, for which `mismatch` gives the reason. ``arguments`` are for `NeedsMigration`.
     """
     if machine.bundled is None:  # no upgrade changes a spec that is all the user's
         return machine, ()
@@ -77,7 +77,7 @@ def machine_to_resume(
         message = earlier_spec_warning(path, release, "check it without the checkpoint")
         return old, (Diagnostic.note(ResultCode.EARLIER_RELEASE, message),)
     if not is_stamped(header.get("carried")) and is_same_call(header, machine):
-        raise NeedsMigration(path, "its states are not those of today's spec", words)
+        raise NeedsMigration(path, "its states are not those of today's spec", arguments)
     return machine, ()
 
 

@@ -31,7 +31,7 @@ from model.explore.search.checkpoint.file_format import (
 )
 from model.explore.search.checkpoint.matching import mismatch
 from model.explore.search.events import Occurrence
-from model.explore.search.levels import Found
+from model.explore.search.levels import StoredState
 from model.explore.search.search import Search
 
 _WORD_BYTES = 8
@@ -86,7 +86,7 @@ class _Loader:
             problem = f"has {self._state_count:,} states; there is not enough memory for them"
             raise CheckpointError(f"{self._path} {problem}") from None
         for event, shard, number, instance in self._header["first"]:
-            self._search.first[event] = Occurrence(Found(shard, number), instance)
+            self._search.first[event] = Occurrence(StoredState(shard, number), instance)
 
     def _check_size(self) -> None:
         search = self._search

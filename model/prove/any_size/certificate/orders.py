@@ -8,18 +8,18 @@ from __future__ import annotations
 from model.language import Expr, Sort
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Inexpressible, Term
-from model.prove.any_size.certificate.translation import Env, Translation, sort_of
+from model.prove.any_size.certificate.translation import CertificateTerms, Env, sort_of
 from model.results.argument import Order
 
 
-def precedes(translation: Translation, order: Order, earlier: Term, later: Term, env: Env) -> Term:
+def precedes(translation: CertificateTerms, order: Order, earlier: Term, later: Term, env: Env) -> Term:
     """Whether ``earlier`` comes before ``later``."""
     if not earlier.sort == later.sort == sort_of(order.earlier.domain) == sort_of(order.later.domain):
         raise Inexpressible("an order is about another sort")
     return translation.term(order.precedes, {**env, order.earlier.uid: earlier, order.later.uid: later})
 
 
-def is_strict(translation: Translation, order: Order, env: Env) -> Term:
+def is_strict(translation: CertificateTerms, order: Order, env: Env) -> Term:
     """``order`` is irreflexive and transitive. That must be valid for each use of `holds_before`."""
     first, second, third = f.variables([sort_of(order.later.domain)] * 3)
 
@@ -32,7 +32,7 @@ def is_strict(translation: Translation, order: Order, env: Env) -> Term:
     return f.and_(f.not_(before(first, first)), is_transitive)
 
 
-def holds_before(translation: Translation, order: Order, element: Sort, fact: Expr, env: Env) -> Term:
+def holds_before(translation: CertificateTerms, order: Order, element: Sort, fact: Expr, env: Env) -> Term:
     """``fact``, which is about ``element``, holds of all earlier elements."""
     chosen = env[element.uid]
     other, any_later = f.variables([chosen.sort] * 2)

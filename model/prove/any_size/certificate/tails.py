@@ -14,8 +14,8 @@ from model.language.terms.fairness import Each
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Term
 from model.prove.any_size.certificate.orders import is_strict, precedes
-from model.prove.any_size.certificate.translation import Env, State, Translation, bind
-from model.results.argument import Deduction, Disabling, Naming, Settling, Stopping
+from model.prove.any_size.certificate.translation import CertificateTerms, Env, State, bind
+from model.results.argument import Deduction, Disabling, NamedElement, Settling, Stopping
 
 Fact = Callable[[State], Term]
 """A fact about a state, or about the step from the current state to that one."""
@@ -32,7 +32,7 @@ class Check(NamedTuple):
 class Tail:
     """What is known of a run that violates ``claim``, for some values of the ``named`` elements."""
 
-    def __init__(self, translation: Translation, claim: Property, waiting: Expr) -> None:
+    def __init__(self, translation: CertificateTerms, claim: Property, waiting: Expr) -> None:
         self.named: Final = bind(claim.parameters)
         self.of_states: Final[list[Fact]] = [
             lambda state: f.and_(self._term(waiting, {}, state), f.not_(self._term(claim.condition, {}, state)))
@@ -58,7 +58,7 @@ class Tail:
                 return list(self._stop(deduction))
             case Disabling():
                 return list(self._disable(deduction))
-            case Naming():
+            case NamedElement():
                 return list(self._name(deduction))
 
     def _settle(self, settling: Settling) -> Iterator[Check]:
@@ -115,7 +115,7 @@ class Tail:
             self.disabled[action.name] = action
             self.live.pop(action.name, None)
 
-    def _name(self, naming: Naming) -> Iterator[Check]:
+    def _name(self, naming: NamedElement) -> Iterator[Check]:
         """Some element has the condition, so in a strict order one is first. The same one must be in all states."""
         order = naming.order
         uid = naming.element.uid

@@ -72,7 +72,7 @@ def _literal(raw: int, is_bool: bool) -> Term:
     return (f.FALSE, f.TRUE)[raw] if is_bool else f.number(raw)
 
 
-class Translation:
+class CertificateTerms:
     """The functions of a family, and its expressions as terms. ``tick`` may raise to cancel."""
 
     def __init__(self, family: Family, tick: Callable[[], None]) -> None:

@@ -27,7 +27,7 @@ import z3
 
 from model.language import Const, Expr, Quantified, Sort, Symbol
 from model.parameters.smt.arithmetic import Formula
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.prove.any_size.logic.encoder import Counter, Encoder
 from model.prove.any_size.logic.named_elements import MAX_GENERATIONS, Env, NamedElements, sort_of
 from model.prove.any_size.logic.products import common_factor, multiplied_out
@@ -41,9 +41,15 @@ class CounterLaws:
     """
 
     def __init__(
-        self, words: Words, elements: NamedElements, encoder: Encoder, clauses: list[Formula], *, has_witnesses: bool
+        self,
+        signature: Signature,
+        elements: NamedElements,
+        encoder: Encoder,
+        clauses: list[Formula],
+        *,
+        has_witnesses: bool,
     ) -> None:
-        self._words: Final = words
+        self._signature: Final = signature
         self._elements: Final = elements
         self._encoder: Final = encoder
         self._clauses: Final = clauses
@@ -80,7 +86,7 @@ class CounterLaws:
 
     def _state_equations(self, counter: Counter) -> None:
         """These do not depend on the named elements, so they are stated once."""
-        if (finer := self._words.split(counter.expr)) is not None:
+        if (finer := self._signature.split(counter.expr)) is not None:
             self._clauses.append(counter.term == self._encoder.number(finer, counter.env))
         if (at_image := self._encoder.at_image(counter.expr, counter.env)) is not None:
             self._clauses.append(counter.term == self._encoder.number(counter.expr.body, at_image))
@@ -88,7 +94,7 @@ class CounterLaws:
     def _state_lower_bounds(self, key: str) -> None:
         counter = self._encoder.counters[key]
         symbols, body = counter.expr.symbols, counter.expr.body
-        no_term_is_negative = self._words.never_negative(counter.expr)
+        no_term_is_negative = self._signature.never_negative(counter.expr)
         if no_term_is_negative is None:  # that is not known under any condition
             return
 
@@ -144,4 +150,4 @@ class CounterLaws:
             value = self._encoder.number(part, {**env, **inner})
             again = [is_repeat for _, is_repeat in chosen if is_repeat is not None]
             terms.append(z3.If(functools.reduce(z3.Or, again), 0, value) if again else value)
-        return z3.Sum(terms) if terms else self._words.terms.constant(0)
+        return z3.Sum(terms) if terms else self._signature.terms.constant(0)

@@ -37,7 +37,7 @@ from model.prove.any_size.logic.sums import Sums
 
 
 @dataclass(eq=False)
-class Step:
+class SymbolicStep:
     """An action with arbitrary arguments, initialisation, or stuttering.
 
     ``guards`` are in normal form. ``written`` are the variables that it may change, and ``known`` are further facts
@@ -106,7 +106,7 @@ class Step:
         return self.sums.normal(rebuilt(expr, parts))
 
 
-def step_of(action: Action, sums: Sums) -> Step:
+def step_of(action: Action, sums: Sums) -> SymbolicStep:
     """``action`` as a step. Unreadable for writes that are not one cell for each element."""
     if action.later_stages:
         raise Unreadable(f"{action.name} uses in_order, then() or local(), which need a fixed size ({action.at})")
@@ -121,7 +121,7 @@ def step_of(action: Action, sums: Sums) -> Step:
         return sums.normal(value)
 
     guards = tuple(sums.normal(freshened(g.condition)) for g in action.guards)
-    return Step(action, sums, reads, frozenset(effects), guards)
+    return SymbolicStep(action, sums, reads, frozenset(effects), guards)
 
 
 class _Write:
@@ -156,7 +156,7 @@ class _Write:
         return plus(value, Quantified("sum", spare, added) if spare else added)
 
 
-def start_of(machine: Machine, sums: Sums, starts: Mapping[str, Start] | None = None) -> Step:
+def start_of(machine: Machine, sums: Sums, starts: Mapping[str, Start] | None = None) -> SymbolicStep:
     """Initialisation as a step, with the open initial values in ``starts``. Raises Unreadable if the elements of a sort
     start differently."""
     values: dict[str, OneOf] = {}
@@ -177,14 +177,14 @@ def start_of(machine: Machine, sums: Sums, starts: Mapping[str, Start] | None = 
         choices = values[read.variable.name].values
         return Const(choices[0]) if len(choices) == 1 else read
 
-    start = Step(None, sums, reads, frozenset(values), known=tuple(known), is_start=True)
+    start = SymbolicStep(None, sums, reads, frozenset(values), known=tuple(known), is_start=True)
     constraints = [((), start.after(freshened(each.condition))) for each in machine.initial_constraints]
-    return Step(None, sums, reads, frozenset(values), known=(*known, *constraints), is_start=True)
+    return SymbolicStep(None, sums, reads, frozenset(values), known=(*known, *constraints), is_start=True)
 
 
-def staying(sums: Sums) -> Step:
+def staying(sums: Sums) -> SymbolicStep:
     """The stuttering step, for conditions that must follow from the invariant alone."""
-    return Step(None, sums, lambda read: read, frozenset())
+    return SymbolicStep(None, sums, lambda read: read, frozenset())
 
 
 def is_value(read: Expr, value: object) -> Expr:
@@ -203,7 +203,7 @@ class Goal:
     at: Location | None = None
 
 
-def write_goals(step: Step) -> list[Goal]:
+def write_goals(step: SymbolicStep) -> list[Goal]:
     """No cell is set twice, or set and added to."""
     goals = []
     updates = () if step.action is None else step.action.updates

@@ -13,9 +13,9 @@ Operators translate directly. Everything else becomes an unknown, with *clauses*
 The *polarity* of a condition is ``+`` if it is asserted, ``-`` if it is denied, and ``=`` for both. A quantifier gets
 only the clauses that its polarity needs. An `Env` gives the z3 term of each bound variable, such as ``j``.
 
-`Words` has what all queries on one spec share. A parameter or table is *open* there if the proof covers all its values.
-An *end* is a bound of a variable's range. A proof must prove an end to use it, so its clause is under a *switch*: a
-boolean that a query may assume.
+`Signature` has what all queries on one spec share. A parameter or table is *open* there if the proof covers all its
+values. An *end* is a bound of a variable's range. A proof must prove an end to use it, so its clause is under a
+*switch*: a boolean that a query may assume.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from model.language.data.mappings import MappingTable
 from model.language.terms.types import BOOL, SortType
 from model.language.terms.variables import Parameter
 from model.parameters.smt.arithmetic import Formula
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import Unreadable, no
 from model.prove.any_size.logic.links import deciding_link
 from model.prove.any_size.logic.named_elements import Env, NamedElements
@@ -86,7 +86,7 @@ class Encoder:
 
     def __init__(
         self,
-        words: Words,
+        signature: Signature,
         elements: NamedElements,
         universals: Universals,
         products: Products,
@@ -104,7 +104,7 @@ class Encoder:
         self.generation = 0
         """That of the elements for which a fact is being stated. Its witnesses get the next; see `named_elements`."""
         self.is_opaque: Final = is_opaque
-        self._words: Final = words
+        self._signature: Final = signature
         self._elements: Final = elements
         self._universals: Final = universals
         self._products: Final = products
@@ -122,7 +122,7 @@ class Encoder:
 
     def check_size(self) -> None:
         """Raise TooLarge, or OutOfTime at the deadline."""
-        self._words.deadline.check()
+        self._signature.deadline.check()
         if len(self._known) + len(self._clauses) > _MAX_FORMULAS:
             raise TooLarge
 
@@ -151,22 +151,22 @@ class Encoder:
         name: int | str
         if isinstance(expr, Quantified | Read | Lookup):
             # Equal quantifiers share their witnesses, wherever they are written.
-            canonical = self._words.name(expr)
+            canonical = self._signature.name(expr)
             name = canonical.text
             relevant = {symbol.uid: env[symbol.uid] for symbol in canonical.free}
         else:
             name = id(expr)
-            relevant = {uid: env[uid] for uid in self._words.free(expr)}
+            relevant = {uid: env[uid] for uid in self._signature.free(expr)}
         key = (name, tuple(term.get_id() for term in relevant.values()), sign)
         if key not in self._known:
-            self._words.deadline.check()
+            self._signature.deadline.check()
             self._known[key] = _Encoded(expr, relevant, self._encode(expr, relevant, sign))
         return self._known[key].formula
 
     def _encode(self, expr: Expr, env: Env, sign: str) -> Formula:
         match expr:
             case Const(raw=raw):
-                terms = self._words.terms
+                terms = self._signature.terms
                 return terms.truth(bool(raw)) if expr.type == BOOL else terms.constant(raw)
             case Read():
                 return self._read(expr, env)
@@ -203,11 +203,11 @@ class Encoder:
         return _OPERATORS[op](left, right)
 
     def _factor(self, expr: Expr, env: Env) -> Factor:
-        return Factor(self.number(expr, env), frozenset(env[uid].get_id() for uid in self._words.free(expr)))
+        return Factor(self.number(expr, env), frozenset(env[uid].get_id() for uid in self._signature.free(expr)))
 
     def _positions(self, first: Formula, second: Formula) -> list[Formula]:
         """The places of two elements in the order of their sort. Only equal elements share a place."""
-        places = [self._words.function(f"place in {first.sort().name()}", [e], False) for e in (first, second)]
+        places = [self._signature.function(f"place in {first.sort().name()}", [e], False) for e in (first, second)]
         self._clauses.append(z3.Implies(places[0] == places[1], first == second))
         return places
 
@@ -222,12 +222,12 @@ class Encoder:
             mapped = z3.Function(table.name, source.sort(), target.sort())(source)
             self._elements.image(table, source)
             return z3.If(mapped == target, 1, 0)
-        found = self._words.function(table.name, [self.number(i, env) for i in lookup.indices], False)
-        if table.name not in self._words.open:
+        found = self._signature.function(table.name, [self.number(i, env) for i in lookup.indices], False)
+        if table.name not in self._signature.open:
             self._clauses.append(z3.Or([found == value for value in sorted(set(table.values.values()))]))
         elif isinstance(table, Parameter):
             self._bound_parameter(table.label, found)
-        elif entries := self._words.known.entries.get(table.name):  # without these, the entry may be any number
+        elif entries := self._signature.known.entries.get(table.name):  # without these, the entry may be any number
             self._clauses.append(z3.Or([found == self.number(entry, {}) for entry in entries]))
         return found
 
@@ -238,24 +238,26 @@ class Encoder:
             return
         is_first = not self.parameters
         self.parameters[value.get_id()] = (value, name)
-        least, most = self._words.known.bounds[name]
+        least, most = self._signature.known.bounds[name]
         self._clauses.append(value >= least if most is None else z3.And(value >= least, value <= most))
-        if is_first and self._words.known.accepted is not None:
-            self._clauses.append(self.truth(self._words.known.accepted, {}))
+        if is_first and self._signature.known.accepted is not None:
+            self._clauses.append(self.truth(self._signature.known.accepted, {}))
 
     def _read(self, read: Read, env: Env) -> Formula:
         """A cell. An enum always has one of its values, but a number is in its range only under the switches."""
-        found = self._words.function(read.variable.name, [self.number(i, env) for i in read.indices], read.type == BOOL)
+        found = self._signature.function(
+            read.variable.name, [self.number(i, env) for i in read.indices], read.type == BOOL
+        )
         key = str(found.get_id())
         if key not in self.reads:
             self.reads[key] = (found, read)
             if read.type != BOOL and not isinstance(read.variable.domain, range):
-                values = self._words.machine.values(read.variable.domain)
+                values = self._signature.machine.values(read.variable.domain)
                 self._clauses.append(z3.And(values.start <= found, found < values.stop))
-            for end in self._words.ends[read.variable.name]:
+            for end in self._signature.ends[read.variable.name]:
                 bound = self.number(end.bound, {})
                 is_within = found <= bound if end.is_upper else found >= bound
-                self._clauses.append(z3.Implies(self._words.switch(end), is_within))
+                self._clauses.append(z3.Implies(self._signature.switch(end), is_within))
         return found
 
     def _counter(self, expr: Quantified, env: Env) -> Formula:
@@ -265,8 +267,8 @@ class Encoder:
 
     def _uninterpreted(self, expr: Quantified, env: Env, *, is_boolean: bool) -> Formula:
         """A function that is named after ``expr``, applied to its free symbols."""
-        name = self._words.name(expr)
-        return self._words.function(name.text, [env[symbol.uid] for symbol in name.free], is_boolean)
+        name = self._signature.name(expr)
+        return self._signature.function(name.text, [env[symbol.uid] for symbol in name.free], is_boolean)
 
     def _quantified(self, expr: Quantified, env: Env, sign: str) -> Formula:
         """Encode an ``all``, ``any``, ``min`` or ``max``."""
@@ -287,7 +289,7 @@ class Encoder:
 
     def _extreme(self, expr: Quantified, env: Env) -> Formula:
         """A min or max equals the body at a witness, and bounds it at all elements."""
-        extreme = self._words.terms.variable(f"{expr.kind}!{next(self._words.fresh)}")
+        extreme = self._signature.terms.variable(f"{expr.kind}!{next(self._signature.fresh)}")
         self._unknowns.append(extreme)
         value = self.number(expr.body, self._elements.with_witnesses(expr.symbols, env, self.generation))
         self._clauses.append(extreme == value)
@@ -297,7 +299,7 @@ class Encoder:
 
     def _all_or_any(self, expr: Quantified, env: Env, sign: str) -> Formula:
         """A new boolean. Its polarity says whether we need what follows if it is true, if it is false, or both."""
-        is_true = self._words.terms.condition(f"{expr.kind}!{next(self._words.fresh)}")
+        is_true = self._signature.terms.condition(f"{expr.kind}!{next(self._signature.fresh)}")
         self._unknowns.append(is_true)
         if sign != "-":
             if_true = Implied(condition=is_true, body=expr.body)

@@ -40,7 +40,7 @@ from model.parameters.smt.terms import (
     times,
 )
 from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
-from model.prove.any_size.logic.effects import Goal, Step
+from model.prove.any_size.logic.effects import Goal, SymbolicStep
 from model.prove.any_size.logic.stages import Stuck
 from model.results.argument import Rank, RankTerm
 
@@ -53,7 +53,7 @@ def total(terms: Sequence[RankTerm], measure: Callable[[Expr], Expr] = lambda nu
     return found
 
 
-def changes_nothing(step: Step, machine: Machine) -> Expr:
+def changes_nothing(step: SymbolicStep, machine: Machine) -> Expr:
     """Each cell keeps its value in ``step``."""
     kept = []
     for variable in machine.variables:
@@ -67,7 +67,7 @@ def changes_nothing(step: Step, machine: Machine) -> Expr:
 
 def cannot_move(logic: Consequences, action: Action) -> Expr:
     """``action`` has no step that changes the state."""
-    is_idle = changes_nothing(logic.steps[action.name], logic.read.words.machine)
+    is_idle = changes_nothing(logic.steps[action.name], logic.read.signature.machine)
     return closed("all", action.symbols, either(no(action.guard), is_idle))
 
 
@@ -84,7 +84,7 @@ def falls(logic: Consequences, action: str, rank: Rank) -> Expr:
         change = total(level, functools.partial(logic.growth, action))
         found = either(op_of("<", BOOL, change, ZERO), both(op_of("<=", BOOL, change, ZERO), found))
     if action in rank.idle:
-        found = either(found, changes_nothing(logic.steps[action], logic.read.words.machine))
+        found = either(found, changes_nothing(logic.steps[action], logic.read.signature.machine))
     return found
 
 
@@ -116,7 +116,7 @@ def keeps_waiting(logic: Consequences, claim: Property, waiting: Expr) -> list[C
 
 def last_state(logic: Consequences, claim: Property, rank: Rank, waiting: Expr) -> Stuck:
     """The state of parts 2 and 3 above. A step that lowers the rank changes the state."""
-    machine = logic.read.words.machine
+    machine = logic.read.signature.machine
     fair = {action.name for fairness in claim.fairness for action in fairness.actions}
     disabled = {}
     for action in machine.actions:

@@ -11,7 +11,7 @@ element has a *generation*: 0 for those of the query, and for a witness one more
 introduced. No fact is stated for an element beyond `MAX_GENERATIONS`, which only weakens the assumptions.
 
 A *sort* is a kind of element, such as ``Job``. A `Symbol` is a bound variable of the spec, such as ``j`` above, and has
-a unique ``uid``. A `Formula` is a z3 term, and `Words` makes those that all queries on one spec share.
+a unique ``uid``. A `Formula` is a z3 term, and `Signature` makes those that all queries on one spec share.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from model.language import Sort, Symbol
 from model.language.data.mappings import MappingTable
 from model.language.terms.types import SortType, Type, domain_type
 from model.parameters.smt.arithmetic import Formula
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 
 Env = Mapping[int, Formula]
 """The z3 term that each symbol stands for, by its uid."""
@@ -52,11 +52,11 @@ class Image(NamedTuple):
 class NamedElements:
     """The elements of one query. It appends facts about them to ``clauses``, and each new one to ``unknowns``."""
 
-    def __init__(self, words: Words, clauses: list[Formula], unknowns: list[Formula]) -> None:
-        self.by_sort: Final[dict[type[Sort], list[Named]]] = {sort: [] for sort in words.sorts}
+    def __init__(self, signature: Signature, clauses: list[Formula], unknowns: list[Formula]) -> None:
+        self.by_sort: Final[dict[type[Sort], list[Named]]] = {sort: [] for sort in signature.sorts}
         self.images: Final[dict[int, Image]] = {}
         """Those that are images, by the id of their term."""
-        self._words: Final = words
+        self._signature: Final = signature
         self._clauses: Final = clauses
         self._unknowns: Final = unknowns
         self._repeats: Final[dict[tuple[int, ...], Formula]] = {}
@@ -70,7 +70,7 @@ class NamedElements:
 
     def new(self, sort: type[Sort], name: str, generation: int = 0) -> Formula:
         """A new element, which may equal an existing one."""
-        term = self._words.element(name, sort)
+        term = self._signature.element(name, sort)
         self.by_sort[sort].append(Named(term, generation))
         self._unknowns.append(term)
         return term
@@ -79,7 +79,7 @@ class NamedElements:
         """``env`` with a new witness for each of ``symbols``, introduced for elements of this ``generation``."""
         extended = dict(env)
         for symbol in symbols:
-            name = f"{symbol.name}!{next(self._words.fresh)}"
+            name = f"{symbol.name}!{next(self._signature.fresh)}"
             extended[symbol.uid] = self.new(sort_of(symbol), name, generation + 1)
         return extended
 
@@ -87,7 +87,7 @@ class NamedElements:
         """The element to which ``table`` maps ``source``. The language gives every element exactly one."""
         domain, target = table.sorts
         name = f"{table.name} of {source.decl().name()}"
-        image = self._words.element(name, target)
+        image = self._signature.element(name, target)
         if image.get_id() not in self.images:
             generation = next((named.generation for named in self.by_sort[domain] if named.term.eq(source)), 0)
             if source.get_id() in self.images:

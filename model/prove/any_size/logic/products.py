@@ -23,7 +23,7 @@ from model.language import Const, Expr, Ite, Op, Quantified, Read
 from model.language.terms.types import INT
 from model.language.terms.walking import free_symbols, operands, walk
 from model.parameters.smt.arithmetic import Formula
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import ONE, TRUE, ZERO, ite_of, name_of, op_of, plus, times
 from model.prove.any_size.logic.linear import linear
 
@@ -99,10 +99,10 @@ class Products:
     """The products and quotients of one query. What is known of them goes into ``clauses``: their definitions if it
     ``is_exact``, and else only the laws."""
 
-    def __init__(self, words: Words, clauses: list[Formula], *, is_exact: bool) -> None:
+    def __init__(self, signature: Signature, clauses: list[Formula], *, is_exact: bool) -> None:
         self.is_exact = is_exact
         self.definitions: Final[dict[int, Formula]] = {}
-        self._words: Final = words
+        self._signature: Final = signature
         self._clauses: Final = clauses
         self._multiples: Final[dict[int, tuple[tuple[Factor, Formula], ...]]] = {}
         """By the id of a request, each count with its amount."""
@@ -119,7 +119,7 @@ class Products:
 
     def apply(self, op: str, left: Factor, right: Factor) -> Formula:
         """The term for ``*``, ``//`` or ``%``."""
-        term = self._words.function(f"result of {op}", [left.value, right.value], False)
+        term = self._signature.function(f"result of {op}", [left.value, right.value], False)
         if term.get_id() in self.definitions:
             return term
         self.definitions[term.get_id()] = definition = term == _MEANINGS[op](left.value, right.value)
@@ -133,7 +133,7 @@ class Products:
         return term
 
     def _compare(self, request: Formula, count: Factor, amount: Formula) -> None:
-        zero = self._words.terms.constant(0)
+        zero = self._signature.terms.constant(0)
         multiples = self._multiples.get(request.get_id(), ((Factor(zero), zero),))
         for other, other_amount in multiples:
             # A gang's pods on a node are compared with its size, but not with those of each other gang.
@@ -145,7 +145,7 @@ class Products:
     @functools.cached_property
     def _law(self) -> Formula:
         """Filling in a formula is many times faster than building one."""
-        integer = z3.IntSort(self._words.terms.context)
+        integer = z3.IntSort(self._signature.terms.context)
         request, count, amount, other_count, other_amount = (z3.Var(number, integer) for number in range(5))
         return z3.And(
             z3.Implies(count == other_count, amount == other_amount),

@@ -8,7 +8,7 @@ from typing import Final
 
 from model.language import PropertyKind
 from model.language.terms.properties import IN_RANGE, NO_FAULT, ONE_WRITE, Property
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import Unreadable, freshened, variables_in
 from model.prove.any_size.logic.abstraction import with_simple_guards
 from model.prove.any_size.logic.effects import Goal, parts_of, start_of, step_of, write_goals
@@ -20,23 +20,23 @@ from model.prove.any_size.logic.termwise import Weigh
 
 
 class Translation:
-    """The machine of ``words`` and its properties in ``claims``. An unsupported step raises Unreadable.
+    """The machine of ``ground_printer`` and its properties in ``claims``. An unsupported step raises Unreadable.
 
     ``steps`` are the start, and the actions with only their simple guards. ``candidates`` are the parts of state
     invariants, among them the ``ends`` of the ranges. ``goals`` has each step's other obligations. ``unread`` has the
     reason for each unsupported claim.
     """
 
-    def __init__(self, words: Words, claims: Collection[str], weigh: Weigh | None = None) -> None:
-        machine = words.machine
-        self.words: Final = words
-        self.obligations: Final = Obligations(words, words.deadline)
-        self.sums: Final = Sums(self.obligations.prove, words.deadline.check, words.open)
-        self.patterns: Final = Patterns(words, weigh)
+    def __init__(self, signature: Signature, claims: Collection[str], weigh: Weigh | None = None) -> None:
+        machine = signature.machine
+        self.signature: Final = signature
+        self.obligations: Final = Obligations(signature, signature.deadline)
+        self.sums: Final = Sums(self.obligations.prove, signature.deadline.check, signature.open)
+        self.patterns: Final = Patterns(signature, weigh)
         actions = [step_of(with_simple_guards(action), self.sums) for action in machine.actions]
-        self.steps: Final = [start_of(machine, self.sums, words.known.starts), *actions]
-        self.ends: Final = [end for ends in words.ends.values() for end in ends]
-        self.optional_ends: Final = list(words.optional_ends(self.sums.normal))
+        self.steps: Final = [start_of(machine, self.sums, signature.known.starts), *actions]
+        self.ends: Final = [end for ends in signature.ends.values() for end in ends]
+        self.optional_ends: Final = list(signature.optional_ends(self.sums.normal))
         self.candidates: Final[list[Candidate]] = [*self.ends, *(self.optional_ends if IN_RANGE in claims else ())]
         self.goals: Final = [{ONE_WRITE: write_goals(step)} for step in self.steps]
         self.unread: Final[dict[str, str]] = {}
@@ -50,8 +50,8 @@ class Translation:
         ]
 
     def _note_unknown_ends(self) -> None:
-        cause = "a parameter in a way that is not known" if self.words.known.parameters else "a size"
-        for variable in self.words.machine.variables:
+        cause = "a parameter in a way that is not known" if self.signature.known.parameters else "a size"
+        for variable in self.signature.machine.variables:
             ends = [end for end in self.candidates if variable.name in end.reads]
             if isinstance(variable.domain, range) and len(ends) < 2:
                 self.unread[IN_RANGE] = f"{variable.at}: the range of {variable.label} depends on {cause}"
@@ -73,7 +73,9 @@ class Translation:
     def keeping_with_all_guards(self) -> list[Keeping]:
         """Like ``keeping``. The other guards are slow to translate, and most proofs do without them."""
         found = [self.keeping[0]]
-        for action, simpler, goals in zip(self.words.machine.actions, self.keeping[1:], self.goals[1:], strict=True):
+        for action, simpler, goals in zip(
+            self.signature.machine.actions, self.keeping[1:], self.goals[1:], strict=True
+        ):
             is_whole = simpler.step.action is action
             found.append(simpler if is_whole else Keeping(step_of(action, self.sums), self.patterns, goals, simpler))
         return found
@@ -91,7 +93,7 @@ class Translation:
         return self._is_kept(ONE_WRITE, invariant) and all(self._is_kept(part, invariant) for part in invariant)
 
     def _is_kept(self, goal: Candidate | str, invariant: Sequence[Candidate]) -> bool:
-        deadline = self.words.deadline
+        deadline = self.signature.deadline
         return all(
             keeping.core(goal, invariant, deadline) is not None
             or self.keeping_with_all_guards[number].core(goal, invariant, deadline) is not None

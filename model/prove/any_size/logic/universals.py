@@ -71,7 +71,7 @@ class Universal:
     """The latest among those elements."""
 
 
-class Instance(NamedTuple):
+class Instantiation(NamedTuple):
     """A universal ``statement`` for the elements of ``env``, the latest of which has this ``generation``."""
 
     statement: Implied | Extreme | Pattern
@@ -100,14 +100,14 @@ class Universals:
         """Note ``fact``, without stating it yet."""
         self._facts.append(fact)
 
-    def new_instances(self) -> Iterator[Instance]:
+    def new_instances(self) -> Iterator[Instantiation]:
         """Yield each fact for the elements that are new to it. Facts that are added meanwhile are visited too."""
         for number, fact in enumerate(self._facts):
             for chosen in self._new_choices(number):
                 generation = max([fact.generation, *(named.generation for named in chosen)])
                 if generation <= MAX_GENERATIONS:
                     own = {symbol.uid: named.term for symbol, named in zip(fact.symbols, chosen, strict=True)}
-                    yield Instance(fact.statement, {**fact.env, **own}, generation)
+                    yield Instantiation(fact.statement, {**fact.env, **own}, generation)
 
     def _new_choices(self, number: int) -> Iterator[list[Named]]:
         """Yield the choices of an element for each symbol for which the fact ``number`` has not been stated."""

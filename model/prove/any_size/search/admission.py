@@ -17,10 +17,10 @@ from model.parameters.smt.terms import ZERO, both, minus, op_of, plus, replaced,
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.search.phrases import Phrases, uids
-from model.prove.any_size.search.walks import Rows
+from model.prove.any_size.search.walks import WalkRows
 
 
-def admission_lemmas(phrases: Phrases, rows: Rows) -> Iterator[Expr]:
+def admission_lemmas(phrases: Phrases, rows: WalkRows) -> Iterator[Expr]:
     """Lemmas that hold in ``rows``, whose scope is a gang and perhaps its queue."""
     for gang, test in itertools.product(rows.scope, phrases.tests.about(rows.scope)):
         if not (isinstance(test, Op) and test.op in ("<", "<=", ">", ">=") and test.args[0].type == INT):

@@ -20,7 +20,7 @@ import z3
 from model.language import Machine
 from model.language.terms.definitions import expressions_of
 from model.language.terms.walking import walk
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.solving import Deadline, work_ceiling, work_done
 
 _WORK: Final = 75_000_000
@@ -42,7 +42,7 @@ _ITEMS_PER_WORK: Final = 200
 _LEAST_SHARE: Final = 0.07
 """Of the whole budget. A try gets this much even at the end, so that the order of the properties matters little."""
 
-_charged: Final[contextvars.ContextVar[Budget | None]] = contextvars.ContextVar("budget", default=None)
+_charged: Final[contextvars.ContextVar[GuessingBudget | None]] = contextvars.ContextVar("budget", default=None)
 
 
 class Exhausted(Exception):
@@ -55,7 +55,7 @@ def size_of(machine: Machine) -> int:
 
 
 @contextlib.contextmanager
-def evaluations_charged_to(budget: Budget | None) -> Iterator[None]:
+def evaluations_charged_to(budget: GuessingBudget | None) -> Iterator[None]:
     """Let ``budget`` pay for the evaluation of samples inside the block. With None, that is free."""
     token = _charged.set(budget)
     try:
@@ -70,15 +70,15 @@ def charge_evaluation(operations: int, items: int) -> None:
         budget.spend(_WORK_PER_OPERATION * operations + items // _ITEMS_PER_WORK)
 
 
-class Budget:
-    """The budget for the machine of ``words``, times ``effort``."""
+class GuessingBudget:
+    """The budget for the machine of ``ground_printer``, times ``effort``."""
 
-    def __init__(self, words: Words, effort: int = 1) -> None:
-        self._deadline: Final = words.deadline
+    def __init__(self, signature: Signature, effort: int = 1) -> None:
+        self._deadline: Final = signature.deadline
         self._evaluated = 0
-        self._meter: Final = z3.SimpleSolver(words.terms.context)
-        claims = [claim for claim in words.machine.properties if claim.kind.is_universal]
-        size = size_of(words.machine) + sum(1 for claim in claims for _ in walk(claim.condition))
+        self._meter: Final = z3.SimpleSolver(signature.terms.context)
+        claims = [claim for claim in signature.machine.properties if claim.kind.is_universal]
+        size = size_of(signature.machine) + sum(1 for claim in claims for _ in walk(claim.condition))
         self._whole: Final = int(effort * _WORK * min(math.sqrt(max(size / _USUAL_SIZE, 1)), _MAX_GROWTH))
         self._end = self._work() + self._whole
         self._allowed: int | None = None

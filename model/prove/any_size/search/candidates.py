@@ -37,7 +37,7 @@ from model.parameters.smt.terms import (
     variables_in,
 )
 from model.prove.any_size.logic.abstraction import witnesses
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.search.samples import Samples, Scope, values_in
 from model.prove.any_size.search.templates import Templates, in_case, is_inequality, member_cases
@@ -90,7 +90,7 @@ def _at_most_one(vocabulary: Vocabulary, samples: Samples) -> Iterator[Candidate
                 yield _guess((*scope, *others), body)
 
 
-def lasting_guards(steps: Iterable[Step], samples: Samples) -> Iterator[Candidate]:
+def lasting_guards(steps: Iterable[SymbolicStep], samples: Samples) -> Iterator[Candidate]:
     """Guess that a guard about all elements stays true for as long as a flag that its action sets."""
     for step in steps:
         if not step.action:  # this step is the start of a run

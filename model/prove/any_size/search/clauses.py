@@ -19,13 +19,13 @@ from model.language.terms.types import BOOL, EnumType
 from model.parameters.smt.terms import all_of, key_of, name_of, op_of
 from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.phrases import opposite, uids
-from model.prove.any_size.search.walks import Rows
+from model.prove.any_size.search.walks import WalkRows
 
 # Sets of literals are listed up to this number for each length, which takes a tenth of a second.
 _MAX_SETS: Final = 150_000
 
 
-def clauses(conditions: Sequence[Expr], sampled: Rows, length: int) -> Iterator[Expr]:
+def clauses(conditions: Sequence[Expr], sampled: WalkRows, length: int) -> Iterator[Expr]:
     """The true clauses of at most ``length`` of the ``conditions`` that mention the whole scope."""
     table = sampled.of(conditions)
     is_true = table[:, distinct(table)] != 0

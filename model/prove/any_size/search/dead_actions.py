@@ -19,7 +19,7 @@ from model.parameters.smt.terms import Candidate, Unreadable, no, variables_in
 from model.prove.any_size.logic.consequences import closed
 from model.prove.any_size.logic.effects import parts_of
 from model.prove.any_size.logic.translation import Translation
-from model.prove.any_size.search.budget import Budget, Exhausted
+from model.prove.any_size.search.budget import Exhausted, GuessingBudget
 from model.prove.any_size.search.guesses import Guesses
 from model.prove.any_size.search.refutation import Refuter
 from model.prove.any_size.search.samples import Samples
@@ -36,9 +36,9 @@ def with_dead_actions(proof: Proof, read: Translation, refuter: Refuter) -> Proo
     """Add what no run reaches to a proof that has succeeded."""
     if proof.outcome not in (Outcome.HOLDS, Outcome.VACUOUS):
         return proof
-    sightings, deadline = refuter.sightings, read.words.deadline
+    sightings, deadline = refuter.sightings, read.signature.deadline
     dead: list[str] = []
-    with contextlib.suppress(OutOfTime, Unreadable), standing_at(read.words.machine.actions[0].at):
+    with contextlib.suppress(OutOfTime, Unreadable), standing_at(read.signature.machine.actions[0].at):
         sightings.walk(deadline)
         if sightings.unseen:
             dead.extend(_search(read, sightings, refuter.samples()))  # keeps those before an exception
@@ -48,7 +48,7 @@ def with_dead_actions(proof: Proof, read: Translation, refuter: Refuter) -> Proo
 def _search(read: Translation, sightings: Sightings, samples: Samples) -> Iterator[str]:
     guesses = Guesses(read, samples)
     goals: dict[str, list[Candidate]] = {}
-    for action in read.words.machine.actions:
+    for action in read.signature.machine.actions:
         if action.name not in sightings.unseen:
             continue
         disabled = _disabled(read, action)
@@ -60,8 +60,8 @@ def _search(read: Translation, sightings: Sightings, samples: Samples) -> Iterat
         plausible = filter(guesses.is_plausible, read.candidates)
         tried = [*itertools.chain.from_iterable(goals.values()), *plausible, *guesses.likely()]
         # Whether a proof is vacuous must not depend on what its search has left of the budget.
-        budget = Budget(read.words)
-        support = Support(read.keeping_with_all_guards, tried, read.words.deadline, budget)
+        budget = GuessingBudget(read.signature)
+        support = Support(read.keeping_with_all_guards, tried, read.signature.deadline, budget)
         with contextlib.suppress(Exhausted), budget.trying(lambda: False, _SHARE):
             for name, disabled in goals.items():
                 if (invariant := support.invariant(disabled)) is not None and read.is_inductive(invariant):

@@ -18,11 +18,11 @@ from model.language.terms.walking import free_symbols, walk
 from model.parameters.smt.terms import FALSE, ZERO, elements, ite_of, numbered, replaced, variables_in
 from model.prove.any_size.logic.orders import precedes
 from model.prove.any_size.logic.tails import is_disabled, is_first
-from model.prove.any_size.search.measures import Filter, Measure, Vocabulary
+from model.prove.any_size.search.measures import DeductionParts, Filter, Measure
 from model.prove.any_size.search.phrases import is_local, uids
 from model.prove.any_size.search.samples import Scope
 from model.prove.any_size.search.waiting_steps import Bits, count_of, somewhere
-from model.results.argument import Deduction, Disabling, Naming, Order, Settling
+from model.results.argument import Deduction, Disabling, NamedElement, Order, Settling
 
 _INDUCTION_ROUNDS: Final = 3
 """Each round assumes less of the earlier elements. Later ones have nothing left to assume."""
@@ -40,7 +40,7 @@ class Guess:
 class Guesser:
     """Guesses for ``claim`` that may mention the ``named`` elements."""
 
-    def __init__(self, vocabulary: Vocabulary, claim: Property, named: Scope) -> None:
+    def __init__(self, vocabulary: DeductionParts, claim: Property, named: Scope) -> None:
         self._vocabulary: Final = vocabulary
         self._steps: Final = vocabulary.steps
         self._claim: Final = claim
@@ -156,7 +156,7 @@ def _falling(left: Bits, measures: Sequence[Measure], filters: Sequence[Filter],
     return (measure for _, measure in sorted(found, key=lambda entry: -entry[0]))
 
 
-def namings(vocabulary: Vocabulary, sorts: Sequence[type[Sort]], left: Bits) -> Iterator[tuple[Sort, Guess]]:
+def namings(vocabulary: DeductionParts, sorts: Sequence[type[Sort]], left: Bits) -> Iterator[tuple[Sort, Guess]]:
     """Yield each element that seems to stay the first with some flag. In an empty order, any of them is first."""
     steps = vocabulary.steps
     empty = [Order(sort("earlier"), sort("later"), FALSE) for sort in sorts]
@@ -164,9 +164,12 @@ def namings(vocabulary: Vocabulary, sorts: Sequence[type[Sort]], left: Bits) -> 
         element, _ = vocabulary.pair(type(order.later))
         if uids(condition) != uids(element) or not variables_in(condition):
             continue
-        before, after = steps.truth(is_first(Naming(element, condition, order)))
+        before, after = steps.truth(is_first(NamedElement(element, condition, order)))
         refuting = ~somewhere(before) | somewhere(before & ~after)
         if not (refuting & left).any():
             first = type(element)("first")
             steps.name(first, steps.by(element, before))
-            yield first, Guess(Naming(first, replaced(condition, {element.uid: first}), order), refuting, steps.none)
+            yield (
+                first,
+                Guess(NamedElement(first, replaced(condition, {element.uid: first}), order), refuting, steps.none),
+            )

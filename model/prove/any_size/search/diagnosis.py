@@ -50,5 +50,5 @@ def _follows_from(ends: Sequence[End], claim: str, support: Support, read: Trans
         kept = [(end.symbols, step.after(end.body)) for end in ends if end.variable.name in step.written]
         within = replace(step, known=(*step.known, *kept))
         restricted.append(Keeping(within, read.patterns, goals, keeping) if kept else keeping)
-    supposing = Support(restricted, support.tried, read.words.deadline, support.budget)
+    supposing = Support(restricted, support.tried, read.signature.deadline, support.budget)
     return supposing.of(claim, read.candidates) is not None

@@ -13,12 +13,12 @@ from collections.abc import Callable, Iterator, Sequence
 from model.language import Const, Expr, Ite, Op, Quantified, Read
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.walking import free_symbols
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import ZERO, either, elements, freshened, key_of, no, op_of, replaced, same
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.search.phrases import Phrases, is_timer, opposite
 from model.prove.any_size.search.samples import Scope
-from model.prove.any_size.search.walks import Rows
+from model.prove.any_size.search.walks import WalkRows
 from model.results.argument import disjuncts
 
 # Each query has an instance of a lemma for each choice of its elements.
@@ -26,7 +26,7 @@ _MAX_ELEMENTS = 2
 
 
 def entry_guards(
-    words: Words, steps: Sequence[Step], phrases: Phrases, rows: Callable[[Scope], Rows]
+    signature: Signature, steps: Sequence[SymbolicStep], phrases: Phrases, rows: Callable[[Scope], WalkRows]
 ) -> Iterator[tuple[Scope, Expr]]:
     """Lemmas that hold in the ``rows`` for distinct elements."""
     for step in steps:
@@ -38,7 +38,7 @@ def entry_guards(
             scope = phrases.scope(map(type, symbols))
             pairs = zip(_by_sort(symbols), _by_sort(scope), strict=True)
             renaming = {old.uid: new for old, new in pairs}
-            phases = [replaced(phase, renaming) for phase in _phases(cell, value, words)]
+            phases = [replaced(phase, renaming) for phase in _phases(cell, value, signature)]
             if phases and (lemma := _lasting(replaced(guard, renaming), phases, rows(scope))) is not None:
                 yield scope, lemma
 
@@ -47,7 +47,7 @@ def _by_sort(symbols: Scope) -> Scope:
     return tuple(sorted(symbols, key=lambda symbol: type(symbol).__name__))
 
 
-def _entries(step: Step) -> Iterator[tuple[Read, Expr, Expr]]:
+def _entries(step: SymbolicStep) -> Iterator[tuple[Read, Expr, Expr]]:
     """Each cell that ``step`` assigns, a value that it may get, and each part of the condition for that."""
     if not step.action:
         return
@@ -85,9 +85,9 @@ def _parts(condition: Expr) -> Iterator[Expr]:
             yield condition
 
 
-def _phases(cell: Read, value: Expr, words: Words) -> list[Expr]:
+def _phases(cell: Read, value: Expr, signature: Signature) -> list[Expr]:
     """The phase that ``cell`` enters with ``value``, and then the others, if it has phases."""
-    if is_timer(cell, words):
+    if is_timer(cell, signature):
         is_stopped = isinstance(value, Const) and value.raw < 0
         return [] if is_stopped else [op_of(">=", BOOL, cell, ZERO)]
     if not isinstance(value, Const):
@@ -98,7 +98,7 @@ def _phases(cell: Read, value: Expr, words: Words) -> list[Expr]:
     return [cell] if cell.type == BOOL and value.raw else []
 
 
-def _lasting(guard: Expr, phases: Sequence[Expr], rows: Rows) -> Expr | None:
+def _lasting(guard: Expr, phases: Sequence[Expr], rows: WalkRows) -> Expr | None:
     """That ``guard`` holds in as many of the ``phases`` as the runs allow, if the first is one of them."""
     holds, *is_in = rows.of([guard, *phases]) != 0
     kept = [phase for phase, there in zip(phases, is_in, strict=True) if there.any() and holds[there].all()]

@@ -24,7 +24,7 @@ from gangproof.runtime.deadline import StopReason, as_stop
 from gangproof.runtime.diagnostic import Diagnostic
 from model.language.terms.properties import IN_RANGE
 from model.prove.any_size.answers import Answers
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.invariant import Candidate
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.diagnosis import missing_built_in
@@ -68,7 +68,7 @@ class Explanation:
             return self._history.staged[name].obstacle if name in self._history.staged else None
         return next((not_inductive(step.name) for _, step in self._breaking_steps(name)), None)
 
-    def _breaking_steps(self, name: str) -> Iterator[tuple[Support, Step]]:
+    def _breaking_steps(self, name: str) -> Iterator[tuple[Support, SymbolicStep]]:
         """The step at which each attempt at a safety property has failed, the latest first."""
         for support in reversed(self._history.supports):
             for goal, step in support.broken_by.items():

@@ -19,7 +19,7 @@ from model.language.terms.types import BOOL, EnumType
 from model.parameters.smt.arithmetic import Formula
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import replaced
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.invariant import Candidate, Keeping
 from model.prove.any_size.logic.named_elements import Env
@@ -49,7 +49,7 @@ class Blocking:
     """A partial counterexample to induction for ``claim`` where ``assumed`` hold. ``state`` has values by the name of
     the cell or counter."""
 
-    step: Step
+    step: SymbolicStep
     state: NamedState
     failure: Failure
     claim: str | None = None
@@ -69,7 +69,7 @@ def blocking(
     model = smallest(model, ground, functools.partial(query.model_with, deadline))
     failure = failure_of(model, ground, keeping.step, query.arguments, query.own)
     claim = goal if isinstance(goal, str) else goal.claim
-    return Blocking(keeping.step, state_of(model, ground, ground.words.machine), failure, claim, holding)
+    return Blocking(keeping.step, state_of(model, ground, ground.signature.machine), failure, claim, holding)
 
 
 def smallest(model: z3.ModelRef, ground: Ground, solve: Callable[..., z3.ModelRef | None]) -> z3.ModelRef:
@@ -89,7 +89,7 @@ def smallest(model: z3.ModelRef, ground: Ground, solve: Callable[..., z3.ModelRe
     return model
 
 
-def failure_of(model: z3.ModelRef, ground: Ground, step: Step, arguments: Env, own: Collection[str]) -> Failure:
+def failure_of(model: z3.ModelRef, ground: Ground, step: SymbolicStep, arguments: Env, own: Collection[str]) -> Failure:
     """Read ``model``, in which ``step`` has the ``arguments``.
 
     ``own`` has the keys of the cells and counters that the step and its goal mention. They are listed first.
@@ -123,9 +123,9 @@ class _State:
         self._model: Final = model
         self._ground: Final = ground
         self._names: Final = ElementNames(model, ground)
-        self._source: Final = SpecSource(ground.words.machine)
+        self._source: Final = SpecSource(ground.signature.machine)
 
-    def call(self, step: Step, arguments: Env) -> str:
+    def call(self, step: SymbolicStep, arguments: Env) -> str:
         """Such as ``allocate(app1, node2)``."""
         if step.action is None:
             return step.name

@@ -22,7 +22,7 @@ from model.prove.any_size.search.entries import entry_guards
 from model.prove.any_size.search.phrases import Phrases, is_local, uids
 from model.prove.any_size.search.relations import Relations
 from model.prove.any_size.search.samples import Samples, Scope
-from model.prove.any_size.search.walks import Rows, walk_randomly
+from model.prove.any_size.search.walks import WalkRows, walk_randomly
 
 # Of one kind, about one scope. Every guess makes each query larger, and the later ones are rarely needed.
 _MAX_GUESSES: Final = 80
@@ -36,9 +36,9 @@ class Guesses:
         self._read: Final = read
         self._steps: Final = steps
         self._deferred: Final[list[Candidate]] = []
-        self._states: Final = walk_randomly(read.words, steps, samples)
+        self._states: Final = walk_randomly(read.signature, steps, samples)
         self._phrases: Final = Phrases(read, steps)
-        self._rows: Final = functools.cache(functools.partial(Rows, self._states))
+        self._rows: Final = functools.cache(functools.partial(WalkRows, self._states))
         self._scopes: Final = self._phrases.scopes(2) if self._states else []
         self._relations: Final = {scope: Relations(self._phrases, self._rows(scope), scope) for scope in self._scopes}
 
@@ -48,9 +48,9 @@ class Guesses:
 
     def likely(self) -> Iterator[Candidate]:
         """What most schedulers need."""
-        for scope, body in guarantees(self._read.words.machine):
+        for scope, body in guarantees(self._read.signature.machine):
             yield self._candidate(scope, body)
-        for scope, body in entry_guards(self._read.words, self._steps, self._phrases, self._rows):
+        for scope, body in entry_guards(self._read.signature, self._steps, self._phrases, self._rows):
             yield from self._cheap(self._checked(scope, [body]))
         for scope, relations in self._relations.items():
             yield from self._checked(scope, relations.limits())
@@ -61,7 +61,7 @@ class Guesses:
 
     def further(self) -> Iterator[Candidate]:
         """Bounds that have a condition, longer clauses, and clauses about one more element."""
-        sorts = self._read.words.machine.sorts
+        sorts = self._read.signature.machine.sorts
         wider = (self._phrases.scope([*map(type, scope), sort]) for scope in self._scopes for sort in sorts)
         for scope, relations in self._relations.items():
             yield from self._checked(scope, relations.inequalities(with_cases=True))
@@ -97,11 +97,11 @@ class Guesses:
 
     def _checked(self, scope: Scope, bodies: Iterable[Expr]) -> Iterator[Candidate]:
         """``bodies`` were guessed from some of the states, for distinct elements."""
-        self._read.words.deadline.check()
+        self._read.signature.deadline.check()
         equal = [same(a, b) for a, b in itertools.combinations(scope, 2) if type(a) is type(b)]
         relevant = (body for body in bodies if len(uids(body)) == len(scope) and variables_in(body))
         for body in itertools.islice(relevant, _MAX_GUESSES):
-            self._read.words.deadline.charge(CHECKS_PER_GUESS)
+            self._read.signature.deadline.charge(CHECKS_PER_GUESS)
             if self.is_plausible(Candidate(scope, body)):
                 yield self._candidate(scope, functools.reduce(either, [*equal, body]))
 

@@ -31,7 +31,7 @@ from model.prove.any_size.logic.consequences import Consequences, closed
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.orders import precedes, strictness
 from model.prove.any_size.logic.tails import Tail
-from model.prove.any_size.search.phrases import Kind, Phrases, is_local, opposite, uids
+from model.prove.any_size.search.phrases import ExpressionKind, Phrases, is_local, opposite, uids
 from model.prove.any_size.search.samples import Samples, Scope
 from model.prove.any_size.search.stages import cells_of
 from model.prove.any_size.search.stated_rank import readings
@@ -58,7 +58,7 @@ class Filter(NamedTuple):
     changes: Bits
 
 
-class Vocabulary:
+class DeductionParts:
     """The parts of deductions that follow ``tail``, the simplest first."""
 
     def __init__(self, logic: Consequences, tail: Tail, samples: Samples) -> None:
@@ -76,7 +76,7 @@ class Vocabulary:
         """The two symbols for arbitrary elements of ``sort``."""
         return self._phrases.scope([sort, sort])
 
-    def _about(self, kind: Kind, named: Scope, most: int) -> list[Expr]:
+    def _about(self, kind: ExpressionKind, named: Scope, most: int) -> list[Expr]:
         """The phrases about up to ``most`` arbitrary elements, and then those that mention ``named`` ones too."""
         scopes = [(*scope, *some) for some in ((), named) for scope in self._phrases.scopes(most)]
         return list({key_of(phrase): phrase for scope in scopes for phrase in kind.about(scope)}.values())
@@ -99,10 +99,10 @@ class Vocabulary:
         return found
 
     @functools.cached_property
-    def _two_members(self) -> Kind:
+    def _two_members(self) -> ExpressionKind:
         """A gang may go back and forth between two phases, but leave them for good."""
-        found = Kind()
-        for cell in cells_of(self._logic.read.words):
+        found = ExpressionKind()
+        for cell in cells_of(self._logic.read.signature):
             if isinstance(cell.type, EnumType):
                 for pair in itertools.combinations(cell.type.members, 2):
                     found.add(either(*(same(cell, Const(member)) for member in pair)))
@@ -114,7 +114,7 @@ class Vocabulary:
             yield Measure(ite_of(phrase, ONE, ZERO), rises, falls)
             yield Measure(ite_of(opposite(phrase), ONE, ZERO), falls, rises)
             return
-        ends = self._logic.read.words.ends[phrase.variable.name] if isinstance(phrase, Read) else []
+        ends = self._logic.read.signature.ends[phrase.variable.name] if isinstance(phrase, Read) else []
         floors = [end.bound for end in ends if not end.is_upper] or [ZERO]
         ceilings = [end.bound for end in ends if end.is_upper]
         ceilings = ceilings or [limit for limit in limits if uids(limit) <= uids(phrase)]
@@ -170,7 +170,9 @@ class Vocabulary:
     def _relations(self) -> Iterator[Order]:
         """Each condition of an action on two elements of one sort, and its negation, in both directions."""
         roots = [guard for step in self._logic.steps.values() for guard in step.guards]
-        roots += [update.condition for action in self._logic.read.words.machine.actions for update in action.updates]
+        roots += [
+            update.condition for action in self._logic.read.signature.machine.actions for update in action.updates
+        ]
         for part in {name_of(part).text: part for part in walk(TRUE, *roots) if part.type == BOOL}.values():
             match name_of(part).free:
                 case (Sort() as one, Sort() as other) if type(one) is type(other):

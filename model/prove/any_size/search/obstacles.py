@@ -12,12 +12,12 @@ from model.language.terms.properties import IN_RANGE
 from model.parameters.smt.signature import End
 from model.parameters.smt.terms import all_of, freshened, no
 from model.prove.any_size.logic.consequences import Consequences, closed
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.stages import Stuck
 from model.prove.any_size.logic.tails import SideCondition
 from model.prove.any_size.printing import claim_text
 from model.prove.any_size.search.samples import Samples
-from model.results.argument import Stage
+from model.results.argument import ProofStage
 
 EXCLUDE_IT: Final = "If no run reaches this state, exclude it with an @m.auxiliary invariant."
 SIMPLIFY_IT: Final = (
@@ -27,7 +27,7 @@ SIMPLIFY_IT: Final = (
 )
 
 
-class Part(enum.Enum):
+class ProofPart(enum.Enum):
     """A part of a proof that can fail. The user learns most from a failure of the first."""
 
     ENDS = enum.auto()
@@ -40,9 +40,9 @@ class Part(enum.Enum):
 
 
 _STUCK: Final = {
-    Part.DEADLOCK: ("a state may have no enabled action", "no action is enabled and no @m.terminal holds"),
-    Part.LAST_STATE: ("every run comes to rest, but perhaps too early", "a fair run may stop before the goal"),
-    Part.TAIL: ("a fair run may wait for ever", "a fair run may stay without reaching the goal"),
+    ProofPart.DEADLOCK: ("a state may have no enabled action", "no action is enabled and no @m.terminal holds"),
+    ProofPart.LAST_STATE: ("every run comes to rest, but perhaps too early", "a fair run may stop before the goal"),
+    ProofPart.TAIL: ("a fair run may wait for ever", "a fair run may stay without reaching the goal"),
 }
 """The reason for UNKNOWN, and a description of the state that is not ruled out."""
 
@@ -62,7 +62,7 @@ class Obstacle:
     describe: Callable[[Samples], str] = lambda _: ""
 
 
-def unrefuted(stuck: Stuck, part: Part, unproved: Stage | None) -> Obstacle:
+def unrefuted(stuck: Stuck, part: ProofPart, unproved: ProofStage | None) -> Obstacle:
     """The stages do not refute ``stuck``, and the fact ``unproved`` seemed to come next."""
     reason, description = _STUCK[part]
     if unproved is not None:
@@ -81,7 +81,7 @@ def not_inductive(step: str) -> Obstacle:
     return Obstacle(f"not inductive for any size: {step} may break it", advice)
 
 
-def unproved_range(end: End, step: Step | None) -> Obstacle:
+def unproved_range(end: End, step: SymbolicStep | None) -> Obstacle:
     """``end`` has no proof. ``step`` may go beyond it, if that is the known cause."""
     variable = end.variable.label
     reason = f"needs the range of {variable}, which is not proved; see {IN_RANGE}"

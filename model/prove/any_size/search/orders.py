@@ -14,11 +14,11 @@ from dataclasses import dataclass
 from model.language import Const, Expr, Ite, Op, Quantified, Sort, Symbol
 from model.language.terms.walking import free_symbols, operands, walk
 from model.parameters.smt.terms import TRUE, all_of, either, elements, freshened, no, replaced
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.orders import parameters_of, precedes, strictness
 from model.prove.any_size.search.phrases import opposite, uids
 from model.prove.any_size.search.samples import Samples, values_in
-from model.results.argument import Order, Stage, disjuncts
+from model.results.argument import Order, ProofStage, disjuncts
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -31,7 +31,7 @@ class Choice:
     tests: tuple[Quantified, ...]
 
 
-def choices(step: Step, samples: Samples) -> list[Choice]:
+def choices(step: SymbolicStep, samples: Samples) -> list[Choice]:
     """The choices in the guard of ``step`` whose orders are strict in the ``samples``."""
     by_element: dict[int, list[Choice]] = {}
     for test in walk(all_of(step.guards)):
@@ -83,7 +83,7 @@ def _seems_strict(order: Order, samples: Samples) -> bool:
     return bool(values_in(is_strict, symbols, samples).all())
 
 
-def facts_without_choice(step: Step, choice: Choice) -> Iterator[Stage]:
+def facts_without_choice(step: SymbolicStep, choice: Choice) -> Iterator[ProofStage]:
     """What may hold where ``step`` is disabled. There may be no candidate: the queue is empty. Or the rest of the guard
     may always fail: a gang that cannot take the best node that fits has none that fits."""
     if choice.candidate is not TRUE:
@@ -107,10 +107,10 @@ def _conjuncts(conditions: Sequence[Expr]) -> Iterator[Expr]:
                 yield part
 
 
-def _along(order: Order, body: Expr) -> Stage:
+def _along(order: Order, body: Expr) -> ProofStage:
     """``body`` for all its symbols, as a stage that follows ``order``. It shares no symbol with an action."""
     new = {symbol.uid: type(symbol)(symbol.name) for symbol in (order.later, *parameters_of(order))}
     others: tuple[Symbol, ...] = tuple(symbol for symbol in free_symbols(body) if symbol.uid not in new)
     fact = freshened(Quantified("all", others, body) if others else body)
     renamed = Order(order.earlier, new[order.later.uid], replaced(order.precedes, new))
-    return Stage(tuple(new.values()), replaced(fact, new), order=renamed)
+    return ProofStage(tuple(new.values()), replaced(fact, new), order=renamed)

@@ -11,10 +11,10 @@ from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.tails import Tail
 from model.prove.any_size.progress_text import deduction_text
 from model.prove.any_size.search.deductions import Guess, Guesser, namings
-from model.prove.any_size.search.measures import Vocabulary
+from model.prove.any_size.search.measures import DeductionParts
 from model.prove.any_size.search.samples import Samples
 from model.prove.any_size.search.waiting_steps import Bits
-from model.results.argument import Deduction, Naming, Stopping
+from model.results.argument import Deduction, NamedElement, Stopping
 
 _MAX_NAMINGS: Final = 8
 """Each costs a whole further search."""
@@ -34,9 +34,9 @@ class Planner:
     """Plans for the runs that have ``tail``."""
 
     def __init__(self, logic: Consequences, tail: Tail, samples: Samples) -> None:
-        self._deadline: Final = logic.read.words.deadline
+        self._deadline: Final = logic.read.signature.deadline
         self._tail: Final = tail
-        self._vocabulary: Final = Vocabulary(logic, tail, samples)
+        self._vocabulary: Final = DeductionParts(logic, tail, samples)
         self._steps: Final = self._vocabulary.steps
         self._guesser: Final = Guesser(self._vocabulary, tail.claim, tail.named)
         self._plans: Final[dict[frozenset[str], Plan]] = {}
@@ -96,7 +96,7 @@ class Planner:
     def _shortened(self, guesses: list[Guess]) -> list[Guess]:
         """Later guesses mention a named element, and the stages often need all disabled actions. So those stay."""
         for guess in reversed(guesses):
-            is_kept = isinstance(guess.deduction, Naming) or guess in self._guesser.plain_disablings
+            is_kept = isinstance(guess.deduction, NamedElement) or guess in self._guesser.plain_disablings
             fewer = [other for other in guesses if other is not guess]
             if not is_kept and self._brings_rest(fewer):
                 guesses = fewer

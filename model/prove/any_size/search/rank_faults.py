@@ -45,7 +45,7 @@ class RankTester:
         """The fault in the smallest machine that has one, because its state is the easiest to read."""
         stay = staying(self._logic.read.sums)
         for sample in sorted(samples, key=lambda sample: len(sample[0].cells())):
-            self._logic.read.words.deadline.check()
+            self._logic.read.signature.deadline.check()
             for states in transitions(stay, [sample], self._parameters):
                 if fault := self._find_negative_number(states):
                     return fault

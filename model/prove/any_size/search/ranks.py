@@ -34,7 +34,7 @@ from model.parameters.smt.terms import (
     variables_in,
 )
 from model.prove.any_size.logic.consequences import Consequences
-from model.prove.any_size.logic.effects import Step, is_value
+from model.prove.any_size.logic.effects import SymbolicStep, is_value
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.liveness import total
 from model.prove.any_size.search.evaluation import distinct
@@ -63,7 +63,7 @@ class RankSearch:
     def __init__(self, logic: Consequences, samples: Samples) -> None:
         self._logic: Final = logic
         self._samples: Final = samples
-        self._words: Final = logic.read.words
+        self._signature: Final = logic.read.signature
         tiers = [_counts(logic), _amounts(logic), _rooms(logic, samples), _phases(logic, samples)]
         self._tiers: Final = [_distinct(bodies) for bodies in tiers]
         self._terms: Final[list[RankTerm]] = []
@@ -93,12 +93,12 @@ class RankSearch:
                 self._moves.pop(action, None)
                 self._guesses.clear()
 
-    def _sample(self, action: str, step: Step) -> list[_Move]:
+    def _sample(self, action: str, step: SymbolicStep) -> list[_Move]:
         by_direction: dict[tuple[int, ...], set[tuple[int, ...]]] = {}
         terms = enumerate(self._terms, 1)
         changing = {number: total([term]) for number, term in terms if variables_in(term.body) & step.written}
         for sample in self._samples:
-            self._words.deadline.check()
+            self._signature.deadline.check()
             if not (taken := list(transitions(step, [sample]))):
                 continue
             before = np.asfortranarray(np.concatenate([some.before for some in taken]))
@@ -170,9 +170,9 @@ class RankSearch:
                 solver.add_soft(z3.And(together))
         # The later terms are the more complex ones.
         solver.minimize(z3.Sum(zero, *((len(self._terms) + n) * weight for n, weight in weights.items())))
-        with limited_work(context, _MAX_WORK), limited(context, self._words.deadline):
+        with limited_work(context, _MAX_WORK), limited(context, self._signature.deadline):
             answer = solver.check()
-        self._words.deadline.check()
+        self._signature.deadline.check()
         if answer != z3.sat:
             return {}
         found = {n: solver.model().eval(weight, model_completion=True).as_long() for n, weight in weights.items()}
@@ -186,7 +186,7 @@ def _distinct(bodies: Iterator[Expr]) -> list[RankTerm]:
 
 def _counts(logic: Consequences) -> Iterator[Expr]:
     """Whether a cell has a certain member of an enum, or truth value."""
-    for cell in cells_of(logic.read.words):
+    for cell in cells_of(logic.read.signature):
         if isinstance(cell.type, EnumType):
             yield from (ite_of(same(cell, Const(member)), ONE, ZERO) for member in cell.type.members)
         elif cell.type == BOOL:
@@ -195,23 +195,25 @@ def _counts(logic: Consequences) -> Iterator[Expr]:
 
 def _amounts(logic: Consequences) -> Iterator[Expr]:
     """How far a number is above the start of its range."""
-    words = logic.read.words
-    for cell in cells_of(words):
+    signature = logic.read.signature
+    for cell in cells_of(signature):
         if cell.type == INT:
-            yield minus(cell, next((end.bound for end in words.ends[cell.variable.name] if not end.is_upper), ZERO))
+            yield minus(cell, next((end.bound for end in signature.ends[cell.variable.name] if not end.is_upper), ZERO))
 
 
 def _rooms(logic: Consequences, samples: Samples) -> Iterator[Expr]:
     """How far a number is from the end of its range, or from the limit at which a guard stops it."""
-    words = logic.read.words
-    for cell in cells_of(words):
+    signature = logic.read.signature
+    for cell in cells_of(signature):
         if cell.type == INT:
-            yield from (linear(minus(end.bound, cell)).expr() for end in words.ends[cell.variable.name] if end.is_upper)
+            yield from (
+                linear(minus(end.bound, cell)).expr() for end in signature.ends[cell.variable.name] if end.is_upper
+            )
     for step in logic.steps.values():
         yield from _guarded_rooms(step, samples)
 
 
-def _guarded_rooms(step: Step, samples: Samples) -> Iterator[Expr]:
+def _guarded_rooms(step: SymbolicStep, samples: Samples) -> Iterator[Expr]:
     for guard in _element_guards(step):
         room = _room(guard)
         if room is not None and variables_in(room) & step.written:
@@ -234,7 +236,7 @@ def _phases(logic: Consequences, samples: Samples) -> Iterator[Expr]:
                 yield from (ite_of(guard, number, ZERO) for number in used_up)
 
 
-def _element_guards(step: Step) -> list[Expr]:
+def _element_guards(step: SymbolicStep) -> list[Expr]:
     """The conjuncts of the guard that mention no chosen value."""
     guards = operands(all_of(step.guards), "&")
     return [guard for guard in guards if all(isinstance(symbol, Sort) for symbol in free_symbols(guard))]

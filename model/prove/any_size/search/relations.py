@@ -37,7 +37,7 @@ from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.phrases import Phrases, is_local, opposite, uids
 from model.prove.any_size.search.samples import Scope
-from model.prove.any_size.search.walks import Array, Rows
+from model.prove.any_size.search.walks import Array, WalkRows
 from model.prove.any_size.search.weights import signs
 
 Parts = list[tuple[int, Expr]]
@@ -60,7 +60,7 @@ _ROUNDING: Final = 1e-5
 class Relations:
     """The guesses about the elements of one ``scope``."""
 
-    def __init__(self, phrases: Phrases, rows: Rows, scope: Scope) -> None:
+    def __init__(self, phrases: Phrases, rows: WalkRows, scope: Scope) -> None:
         self._phrases: Final = phrases
         self._rows: Final = rows
         self._scope: Final = scope
@@ -201,7 +201,7 @@ class _Totals:
     """The sums that equations may add to the spec's ``numbers``. ``independent`` leaves out those that other sums over
     the same sorts determine, because a lemma about one element says more than that equation."""
 
-    def __init__(self, phrases: Phrases, rows: Rows, numbers: Sequence[Expr]) -> None:
+    def __init__(self, phrases: Phrases, rows: WalkRows, numbers: Sequence[Expr]) -> None:
         self._rows: Final = rows.fewer(_MANY_ROWS)
         self._groups: Final[list[tuple[list[Expr], Array]]] = []
         self.independent: Final[list[Expr]] = []

@@ -32,7 +32,7 @@ class TailSearch:
 
     def __init__(self, logic: Consequences, claim: Property, waiting: Expr, samples: Samples) -> None:
         self._logic: Final = logic
-        self._start: Final = Tail.of(logic.read.words.machine, claim, waiting)
+        self._start: Final = Tail.of(logic.read.signature.machine, claim, waiting)
         self._planner: Final = Planner(logic, self._start, samples)
 
     def run(self, prove: Prove) -> Iterator[Deduced | Obstacle]:

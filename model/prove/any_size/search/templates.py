@@ -45,7 +45,7 @@ is pending, parked, placed or leaving."""
 
 
 class Templates:
-    """Fills the templates with the words of ``vocabulary`` that are about the elements of ``scope``."""
+    """Fills the templates with the expressions of ``vocabulary`` that are about the elements of ``scope``."""
 
     def __init__(self, vocabulary: Vocabulary, scope: Scope, samples: Samples) -> None:
         self._vocabulary: Final = vocabulary

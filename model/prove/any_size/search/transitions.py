@@ -10,7 +10,7 @@ from model.export.columns import Column, Columns
 from model.language import Expr, Machine, Read, Symbol
 from model.language.terms.indexing import bound_symbol
 from model.language.terms.listed import listed
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.search.evaluation import Evaluator
 from model.prove.any_size.search.samples import Samples
 
@@ -31,7 +31,7 @@ class Transitions:
 
 
 def sample_steps(
-    step: Step, samples: Samples, others: Sequence[Symbol] = ()
+    step: SymbolicStep, samples: Samples, others: Sequence[Symbol] = ()
 ) -> Iterator[tuple[Columns, Column, dict[int, int]]]:
     """For each choice of arguments, and of the ``others``, the samples in which ``step`` is enabled."""
     symbols = (*step.symbols, *others)
@@ -48,7 +48,7 @@ def sample_steps(
                 yield columns, enabled, env
 
 
-def transitions(step: Step, samples: Samples, others: Sequence[Symbol] = ()) -> Iterator[Transitions]:
+def transitions(step: SymbolicStep, samples: Samples, others: Sequence[Symbol] = ()) -> Iterator[Transitions]:
     """The `sample_steps`, with the states after them."""
     for machine, states in samples:
         written = [variable for variable in machine.variables if variable.name in step.written]

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from model.prove.any_size.search.budget import Budget, Exhausted
+from model.prove.any_size.search.budget import Exhausted, GuessingBudget
 from model.prove.any_size.search.support import Support
 
 # Of what is left of the budget. The first share is the smaller, because other lemmas often make the proof easy.
@@ -25,7 +25,7 @@ class _Try(NamedTuple):
 class Tries:
     """``is_open`` tells whether a property still lacks an answer."""
 
-    def __init__(self, budget: Budget, is_open: Callable[[str], bool]) -> None:
+    def __init__(self, budget: GuessingBudget, is_open: Callable[[str], bool]) -> None:
         self.budget: Final = budget
         self.dropped: Final[dict[str, set[bool]]] = {}
         """What the tries of each property have added to `Support.dropped`."""

@@ -34,7 +34,7 @@ def waiting_conditions(logic: Consequences, claim: Property, samples: Samples) -
 
 
 def _conditions(logic: Consequences, claim: Property) -> Iterator[Expr]:
-    for variable in logic.read.words.machine.variables:
+    for variable in logic.read.signature.machine.variables:
         choices = ([symbol for symbol in claim.parameters if isinstance(symbol, sort)] for sort in variable.sorts)
         for indices in itertools.product(*choices):
             yield from cases_of(Read(variable, indices))
@@ -49,7 +49,7 @@ def _lasting(logic: Consequences, claim: Property, conditions: Sequence[Expr], s
     while True:
         count = len(left)
         for step, columns, states, env in taken:
-            logic.read.words.deadline.check()
+            logic.read.signature.deadline.check()
             still_waits = all_of([*left, no(response), no(step.after(response))])
             waiting = states[columns.value(still_waits, states, env) != 0]
             left = [condition for condition in left if columns.value(step.after(condition), waiting, env).all()]

@@ -49,7 +49,7 @@ class WaitingSteps:
         self._size: Final = 4 if len(tail.machine.sorts) == 1 else 3
         self._random: Final = np.random.default_rng(0)
         self._truths: Final[dict[str, tuple[Bits, Bits]]] = {}
-        walker = Walker(logic.read.words, [logic.start, *logic.steps.values()], samples)
+        walker = Walker(logic.read.signature, [logic.start, *logic.steps.values()], samples)
         waits = logic.read.sums.normal(freshened(all_of(tail.facts)))
         states, named = self._waiting_states(walker, tail, waits)
 
@@ -92,7 +92,7 @@ class WaitingSteps:
         return np.packbits(truth & np.ones(self._before.count, bool), axis=-1)
 
     def _values(self, expr: Expr) -> tuple[Array, Array]:
-        self._read.words.deadline.check()
+        self._read.signature.deadline.check()
         normal = self._read.sums.normal(expr)
         return self._before.value(normal, self._env), self._after.value(normal, self._env)
 

@@ -21,9 +21,9 @@ from model.language.terms.indexing import bound_symbol
 from model.language.terms.listed import listed
 from model.language.terms.variables import Parameter, Table
 from model.parameters.family.sizes import uniform_start
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import TRUE, all_of, key_of
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.termwise import size_facts
 from model.prove.any_size.search.budget import CHECKS_PER_RANDOM_STEP, charge_evaluation
 from model.prove.any_size.search.evaluation import distinct
@@ -92,7 +92,7 @@ class States:
         return States(self.sizes, len(rows), {name: cells.take(rows, -1) for name, cells in self.cells.items()})
 
 
-class Rows:
+class WalkRows:
     """The ``states``, each with distinct random elements for ``scope``."""
 
     def __init__(self, states: Sequence[States], scope: Scope) -> None:
@@ -106,9 +106,9 @@ class Rows:
                 self._parts.append((some, {symbol.uid: next(orders[type(symbol)]) for symbol in scope}))
         self._count: Final = sum(some.count for some, _ in self._parts)
 
-    def fewer(self, count: int) -> Rows:
+    def fewer(self, count: int) -> WalkRows:
         """About ``count`` of the states."""
-        return Rows([some.only(np.arange(count // len(self._parts))) for some, _ in self._parts], self.scope)
+        return WalkRows([some.only(np.arange(count // len(self._parts))) for some, _ in self._parts], self.scope)
 
     def of(self, exprs: Sequence[Expr]) -> Array:
         """The values of ``exprs``, with shape (expressions, rows)."""
@@ -130,27 +130,27 @@ def _apply(op: str, operands: Sequence[Array]) -> Array:
     return np.asarray(operands[0] == 0 if op == "~" else OPERATORS[op](*operands))
 
 
-def walk_randomly(words: Words, steps: Sequence[Step], samples: Samples) -> list[States]:
+def walk_randomly(signature: Signature, steps: Sequence[SymbolicStep], samples: Samples) -> list[States]:
     """States that ``steps`` reach; the first is the start. ``samples`` show how large the open values usually are."""
-    sorts = words.machine.sorts
+    sorts = signature.machine.sorts
     sizes = [dict.fromkeys(sorts, 2), dict.fromkeys(sorts, 3), *({**dict.fromkeys(sorts, 2), s: _LARGE} for s in sorts)]
-    walker = Walker(words, steps, samples)
+    walker = Walker(signature, steps, samples)
     return [walker.walk(start) for start in map(walker.start, sizes) if start.count]
 
 
 class Walker:
     """Takes the ``steps`` after the first, which is the start, in many runs at once."""
 
-    def __init__(self, words: Words, steps: Sequence[Step], samples: Samples) -> None:
-        self._words: Final = words
+    def __init__(self, signature: Signature, steps: Sequence[SymbolicStep], samples: Samples) -> None:
+        self._signature: Final = signature
         self._start: Final = steps[0]
         self._steps: Final = steps[1:]
         self._tables: Final = [table for machine, _ in samples for table in machine.tables]
         self._random: Final = np.random.default_rng(0)
-        self._cells: Final = {v.name: Read(v, tuple(map(bound_symbol, v.sorts))) for v in words.machine.variables}
+        self._cells: Final = {v.name: Read(v, tuple(map(bound_symbol, v.sorts))) for v in signature.machine.variables}
 
     def start(self, sizes: Mapping[type[Sort], int]) -> States:
-        machine, known = self._words.machine, self._words.known
+        machine, known = self._signature.machine, self._signature.known
         states = States(sizes, _RUNS * _TRIES, {})
         for table in (*known.parameters.values(), *machine.tables):
             states.cells[table.name] = self._entries(table, states)
@@ -165,7 +165,7 @@ class Walker:
         return states.only(np.flatnonzero(np.broadcast_to(is_valid, states.count))[:_RUNS])
 
     def _entries(self, table: Table[Any], states: States) -> Array:
-        known = self._words.known
+        known = self._signature.known
         shape = _shape(table.sorts, states)
         if isinstance(table, MappingTable):
             images = self._random.integers(shape[1], size=(shape[0], 1, states.count))
@@ -188,9 +188,9 @@ class Walker:
         # Each run favours some actions. With equal chances, those that undo progress would keep all runs shallow.
         favour = self._random.lognormal(sigma=1.5, size=(len(self._steps), states.count))
         visited = [states]
-        stride = min(1 + max(large_numbers(self._words.machine), default=0) // _MAX_VALUE, _MAX_STRIDE)
+        stride = min(1 + max(large_numbers(self._signature.machine), default=0) // _MAX_VALUE, _MAX_STRIDE)
         for taken in range(_STEPS * stride):
-            self._words.deadline.charge(CHECKS_PER_RANDOM_STEP * len(self._steps))
+            self._signature.deadline.charge(CHECKS_PER_RANDOM_STEP * len(self._steps))
             states = states.only(np.arange(states.count))
             offers = [self.offer(step, states) for step in self._steps]
             scores = np.stack([is_enabled for is_enabled, _ in offers]) * favour
@@ -202,10 +202,10 @@ class Walker:
         cells = {name: np.concatenate([some.cells[name] for some in visited], axis=-1) for name in states.cells}
         every = replace(states, count=states.count * len(visited), cells=cells)
         rows = distinct(np.concatenate([array.reshape(-1, every.count) for array in cells.values()]))
-        # A machine with few states has each of them repeated, so that `Rows` tries all their elements.
+        # A machine with few states has each of them repeated, so that `WalkRows` tries all their elements.
         return every.only(np.resize(rows, _KEPT))
 
-    def offer(self, step: Step, states: States) -> tuple[Array, dict[int, Array]]:
+    def offer(self, step: SymbolicStep, states: States) -> tuple[Array, dict[int, Array]]:
         """Whether each run has found arguments that enable ``step``, and those arguments."""
         shape = (_TRIES, states.count)
         tried = {}
@@ -214,7 +214,7 @@ class Walker:
                 tried[symbol.uid] = self._random.choice(options, shape)
                 continue
             is_element = isinstance(symbol, Sort)
-            values = range(states.sizes[symbol.domain]) if is_element else self._words.machine.values(symbol.domain)
+            values = range(states.sizes[symbol.domain]) if is_element else self._signature.machine.values(symbol.domain)
             tried[symbol.uid] = self._random.integers(values.start, values.stop, shape)
         is_enabled = np.ones(shape, bool)
         for guard in step.guards:
@@ -222,7 +222,7 @@ class Walker:
         first = (is_enabled.argmax(0), np.arange(states.count))
         return is_enabled[first], {uid: array[first] for uid, array in tried.items()}
 
-    def take(self, step: Step, states: States, rows: Array, arguments: Mapping[int, Array]) -> None:
+    def take(self, step: SymbolicStep, states: States, rows: Array, arguments: Mapping[int, Array]) -> None:
         before = states.only(rows)
         env = {uid: array[rows] for uid, array in arguments.items()}
         if len(rows):

@@ -40,10 +40,10 @@ class Weights:
     """The search for the ``comparisons`` of ``ground``, where the literals ``assumed`` hold."""
 
     def __init__(self, ground: Ground, comparisons: Sequence[Comparison], assumed: Sequence[Formula]) -> None:
-        self._words: Final = ground.words
+        self._signature: Final = ground.signature
         self._leaves: Final = ground.encoder.leaves()
-        factors = large_numbers(self._words.machine)
-        self._searches: Final = [_Search(each, self._words.terms.every(assumed), factors) for each in comparisons]
+        factors = large_numbers(self._signature.machine)
+        self._searches: Final = [_Search(each, self._signature.terms.every(assumed), factors) for each in comparisons]
         self._models = 0
 
     def against(self, model: z3.ModelRef) -> list[tuple[Comparison, list[int]]]:
@@ -51,16 +51,16 @@ class Weights:
         self._models += 1
         if self._models > _MAX_MODELS:
             return []
-        given = self._words.terms.every([leaf == model.eval(leaf, model_completion=True) for leaf in self._leaves])
+        given = self._signature.terms.every([leaf == model.eval(leaf, model_completion=True) for leaf in self._leaves])
         # Weights from the solver often fit only this model. Their laws make the numbers of the next one larger.
         return self._uses(model, given, may_solve=False) or self._uses(model, given, may_solve=True)
 
     def _uses(self, model: z3.ModelRef, given: Formula, *, may_solve: bool) -> list[tuple[Comparison, list[int]]]:
-        deadline = self._words.deadline
+        deadline = self._signature.deadline
         found = []
         for search in self._searches:
             try:
-                with limited_work(self._words.terms.context, _MAX_WORK):
+                with limited_work(self._signature.terms.context, _MAX_WORK):
                     weights = search.against(model, given, deadline, may_solve)
             except OutOfTime:
                 deadline.check()

@@ -19,7 +19,7 @@ from model.parameters.points import Build, built, value_of
 from model.parameters.shape import Shape
 from model.parameters.trials import Trials
 from model.parameters.tuples import changed
-from model.prove.any_value.opening import Layout, OpenLayout, Values, point_of
+from model.prove.any_value.layouts import Layout, OpenLayout, Values, point_of
 
 _MAX_GROWN: Final = 8
 """Groups of sizes to try, if the spec rejects one more element of every sort."""

@@ -21,7 +21,7 @@ from model.parameters.ranges.box import Numbers
 from model.parameters.ranges.program import OpenProgram
 from model.prove.claims import Claim
 from model.prove.strengthen.samples import States, numbers
-from model.prove.strengthen.steps import Steps
+from model.prove.strengthen.steps import GroundSteps
 from model.results.node import Node
 
 _MAX_STARTS: Final = 200
@@ -48,7 +48,7 @@ class Stepper:
     """Takes all steps of ``program`` from many states at once, and watches ``claims``."""
 
     def __init__(self, program: Program, claims: Sequence[Claim], budget: Budget) -> None:
-        steps = Steps(program)
+        steps = GroundSteps(program)
         self._budget: Final = budget
         self._names: Final = [claim.name for claim in claims]
         self._written_cells: Final = [[write.cell for write in instance.writes] for instance in program.instances]

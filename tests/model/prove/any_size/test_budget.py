@@ -10,7 +10,7 @@ from gangproof.output.text import to_text
 from gangproof.runtime.errors import UsageError
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
 from model.parameters.draws.counterexamples import Finder
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.solving import INTERRUPTED
 from model.prove.any_size.logic import encoder
 from model.prove.any_size.search import budget, guesses, tries, walks
@@ -130,14 +130,14 @@ def test_an_interrupt_keeps_proofs_and_reasons():
 
 
 def test_a_try_that_was_given_up_is_free_once_its_property_is_proved():
-    words = Words(pool().finish())
+    signature = Signature(pool().finish())
     unproved = {"within_limit"}
-    run = tries.Tries(budget.Budget(words), unproved.__contains__)
-    support = Support([], [], words.deadline, run.budget)
+    run = tries.Tries(budget.GuessingBudget(signature), unproved.__contains__)
+    support = Support([], [], signature.deadline, run.budget)
     whole = run.budget.left
 
     def run_out(_):
-        words.deadline.charge(1_000)
+        signature.deadline.charge(1_000)
         raise budget.Exhausted
 
     run.make("within_limit", support, run_out)
@@ -155,24 +155,24 @@ def test_the_evaluation_of_samples_ends_a_try_and_the_answer_names_the_steps(mon
 
 
 def test_a_search_for_a_rank_goes_on_where_it_was_given_up(monkeypatch):
-    spend, calls = budget.Budget.spend, itertools.count()
+    spend, calls = budget.GuessingBudget.spend, itertools.count()
 
     def run_out_now_and_then(self, work):
         spend(self, work)
         if self._allowed is not None and next(calls) in (0, 5, 40):
             raise budget.Exhausted
 
-    monkeypatch.setattr(budget.Budget, "spend", run_out_now_and_then)
+    monkeypatch.setattr(budget.GuessingBudget, "spend", run_out_now_and_then)
     assert gangproof.prove(countdown, any_size=True, only="all_end").outcome is Outcome.HOLDS
     assert next(calls) > 40
 
 
 def test_the_budget_of_a_large_spec_is_bounded(monkeypatch):
-    words = Words(pool().finish())
-    usual = budget.Budget(words).left
+    signature = Signature(pool().finish())
+    usual = budget.GuessingBudget(signature).left
     monkeypatch.setattr(budget, "size_of", lambda _: 100_000)
-    assert budget.Budget(words).left == 2 * usual
-    assert budget.Budget(words, effort=3).left == 6 * usual
+    assert budget.GuessingBudget(signature).left == 2 * usual
+    assert budget.GuessingBudget(signature, effort=3).left == 6 * usual
 
 
 def test_guessing_uses_up_the_budget(monkeypatch):

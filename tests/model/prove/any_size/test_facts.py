@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from model.language import Expr, Machine, PropertyKind, Quantified, Sort, Variable, all_, count_, implies, ite, sum_
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import TRUE, Unreadable, freshened
 from model.prove.any_size.logic.ground import Ground
@@ -39,10 +39,10 @@ class Real:
 
     def contradicts(self, ground: Ground) -> bool:
         """Whether some clause is false, however elements that are said to exist are chosen."""
-        words, machine = ground.words, self._machine
-        solver = words.terms.solver()
+        signature, machine = ground.signature, self._machine
+        solver = signature.terms.solver()
         values = {
-            sort: [z3.Const(f"the {name}", words.sorts[sort]) for name in declared.names]
+            sort: [z3.Const(f"the {name}", signature.sorts[sort]) for name in declared.names]
             for sort, declared in machine.sorts.items()
         }
         for sort, found in values.items():
@@ -56,26 +56,26 @@ class Real:
             variable = cell.variable
             at = [values[s][i] for s, i in zip(variable.sorts, cell.indices, strict=True)]
             boolean = variable.domain is bool
-            solver.add(words.function(variable.name, at, boolean) == (bool(raw) if boolean else raw))
+            solver.add(signature.function(variable.name, at, boolean) == (bool(raw) if boolean else raw))
         for _, counter, _ in ground.encoder.counters.values():
-            free = words.name(counter).free
+            free = signature.name(counter).free
             for places in itertools.product(*(range(machine.sorts[type(s)].size) for s in free)):
                 env = {s.uid: place for s, place in zip(free, places, strict=True)}
                 at = [values[type(s)][place] for s, place in zip(free, places, strict=True)]
                 value = self._semantics.evaluate(counter, self._state, env)
-                solver.add(words.function(words.name(counter).text, at, False) == value)
-        solver.add(*ground.clauses, *(words.switch(end) for ends in words.ends.values() for end in ends))
+                solver.add(signature.function(signature.name(counter).text, at, False) == value)
+        solver.add(*ground.clauses, *(signature.switch(end) for ends in signature.ends.values() for end in ends))
         return bool(solver.check() == z3.unsat)
 
 
 def everything_said(machine: Machine, state: State, seed: int) -> None:
     """Write down what is known of a state in which the claims hold that do hold there, for two elements of each sort
     that may be the same, and compare with the state."""
-    words = Words(machine)
-    sums = Sums(Obligations(words, Deadline(60)).prove)
+    signature = Signature(machine)
+    sums = Sums(Obligations(signature, Deadline(60)).prove)
     semantics = Semantics(machine)
     for witnesses in (False, True):
-        ground = Ground(words, witnesses=witnesses)
+        ground = Ground(signature, witnesses=witnesses)
         for sort in machine.sorts:
             for name in ("one", "other"):
                 ground.elements.new(sort, f"{name} {sort.__name__}")
@@ -155,12 +155,12 @@ def test_facts_about_sums_are_true_of_random_numbers(seed: int) -> None:
 
 def test_only_sums_of_non_negative_terms_are_assumed_non_negative() -> None:
     p = pods(2, 2)
-    words = Words(p.machine)
-    obligations = Obligations(words, Deadline(60))
+    signature = Signature(p.machine)
+    obligations = Obligations(signature, Deadline(60))
     a, n = App("a"), Node("n")
-    lower, _ = words.ends["held"]
+    lower, _ = signature.ends["held"]
     condition = obligations.never_negative(Quantified("sum", (n,), p.held[a, n]))
-    assert z3.simplify(condition).eq(words.switch(lower))
+    assert z3.simplify(condition).eq(signature.switch(lower))
     assert obligations.never_negative(Quantified("sum", (n,), p.debt[a, n])) is None
 
 
@@ -168,18 +168,18 @@ def test_only_sums_of_non_negative_terms_are_assumed_non_negative() -> None:
 def test_a_remembered_zero_applies_only_to_the_same_map_of_the_same_element(order: tuple[int, ...]) -> None:
     p = pods(2, 2)
     home, spare = (p.machine.mapping(name, App, Node, [0, 1]) for name in ("home", "spare"))
-    words = Words(p.machine)
+    signature = Signature(p.machine)
     a, b, n = App("a"), App("b"), Node("n")
     fact = all_(implies(home[a] == n, p.held[other, n] == 0) for other in App)
     load = sum_(p.held[other, n] for other in App)
     cases = [(home[a] == n, True), (home[b] == n, False), (spare[a] == n, False)]
 
     def gets_a_zero(link: Expr, suffix: int) -> bool:
-        ground = Ground(words)
+        ground = Ground(signature)
         env = {app.uid: ground.elements.new(App, f"{app.name}!{suffix}") for app in (a, b)}
-        ground.encoder.truth(link, env | {n.uid: words.element("anywhere", Node)})
+        ground.encoder.truth(link, env | {n.uid: signature.element("anywhere", Node)})
         ((env[n.uid], _),) = ground.elements.by_sort[Node]
-        solver = words.terms.solver()
+        solver = signature.terms.solver()
         solver.add(ground.encoder.truth(fact, env), ground.encoder.number(load, env) != 0)
         ground.close()
         return bool(solver.check(*ground.clauses) == z3.unsat)
@@ -187,12 +187,12 @@ def test_a_remembered_zero_applies_only_to_the_same_map_of_the_same_element(orde
     for suffix, number in enumerate(order * 2):
         link, is_zero = cases[number]
         assert gets_a_zero(link, suffix) == is_zero
-    assert len(words.vanishing) == len(cases)
+    assert len(signature.vanishing) == len(cases)
 
 
 def test_a_claim_about_a_sum_that_is_false_is_refused() -> None:
     p = pods(2, 2)
-    obligations = Obligations(Words(p.machine), Deadline(60))
+    obligations = Obligations(Signature(p.machine), Deadline(60))
     a, n = App("a"), Node("n")
     piece = Piece(1, TRUE, (), (n,), p.held[a, n])
     obligations.prove(Obligation((n,), p.held[a, n], (piece,)))
@@ -202,7 +202,7 @@ def test_a_claim_about_a_sum_that_is_false_is_refused() -> None:
 
 def test_an_inner_sum_may_mention_both_elements_of_an_equality() -> None:
     p = pods(2, 2)
-    obligations = Obligations(Words(p.machine), Deadline(60))
+    obligations = Obligations(Signature(p.machine), Deadline(60))
     one = App("one")
 
     def shared(app: App) -> Expr:

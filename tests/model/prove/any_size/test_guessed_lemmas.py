@@ -7,7 +7,7 @@ import z3
 
 from model.language import Machine, all_, implies
 from model.parameters.family.open_family import family_of, open_family
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.solving import Deadline
 from model.prove.any_size import prove_any_size
 from model.prove.any_size.logic.translation import Translation
@@ -60,7 +60,7 @@ def test_the_lemma_of_admission_is_among_the_first_guesses(swaps_early: bool) ->
     deadline = Deadline(None)
     parameters = defaults(admission.design) | {"swaps_early": swaps_early}
     family = open_family(admission.design, parameters, ["size", "quota"], deadline)
-    read = Translation(Words(family.machine, deadline, family.open, family.known), ["within_quota"], Weights)
+    read = Translation(Signature(family.machine, deadline, family.open, family.known), ["within_quota"], Weights)
     support = Support(read.keeping_with_all_guards, [*read.candidates, *Guesses(read, []).likely()], deadline)
     assert read.proves("within_quota", support.of("within_quota", read.candidates))
 
@@ -90,7 +90,7 @@ def test_the_logic_alone_refuses_a_fault(design) -> None:
     parameters = defaults(design) | {"faulty": True}
     deadline = Deadline(None)
     family = open_family(design, parameters, OPEN[design], deadline) if OPEN[design] else family_of(design, parameters)
-    read = Translation(Words(family.machine, deadline, family.open, family.known), ["safe"], Weights)
+    read = Translation(Signature(family.machine, deadline, family.open, family.known), ["safe"], Weights)
     guesses = Guesses(read, [])
     assert not all(guesses.is_plausible(part) for part in read.candidates if part.claim == "safe")
     for keeping in read.keeping_with_all_guards:

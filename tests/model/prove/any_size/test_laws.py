@@ -9,7 +9,7 @@ import z3
 from model.language import Machine, Quantified, Sort, all_, any_, count_, ite, max_, sum_
 from model.language.terms.types import BOOL
 from model.language.terms.variables import Parameter
-from model.parameters.smt.signature import Known, Words
+from model.parameters.smt.signature import Known, Signature
 from model.parameters.smt.solving import Deadline
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.obligations import Obligations
@@ -70,30 +70,30 @@ class World:
         self.places = {symbol.uid: chance.randrange(jobs) for symbol in self.symbols}
         self.semantics = Semantics(m)
         known = Known({"jobs": Parameter("jobs", (), {})}, {"jobs": (1, None)}, sizes={Job: "jobs"})
-        self.words = Words(m, open=frozenset({"need", "parameter jobs"}), known=known)
-        self.elements = {sort: [self.words.element(n, sort) for n in d.names] for sort, d in m.sorts.items()}
+        self.signature = Signature(m, open=frozenset({"need", "parameter jobs"}), known=known)
+        self.elements = {sort: [self.signature.element(n, sort) for n in d.names] for sort, d in m.sorts.items()}
 
     def facts(self):
         """The true value of every cell, constant and counter that has been mentioned."""
-        words, elements = self.words, self.elements
+        signature, elements = self.signature, self.elements
         for sort, pool in elements.items():
-            other = words.element("other", sort)
+            other = signature.element("other", sort)
             yield z3.And(z3.Distinct(pool), z3.ForAll(other, z3.Or([other == element for element in pool])))
-        yield words.function("parameter jobs", [], False) == len(elements[Job])
-        yield from (words.switch(end) for ends in words.ends.values() for end in ends)
+        yield signature.function("parameter jobs", [], False) == len(elements[Job])
+        yield from (signature.switch(end) for ends in signature.ends.values() for end in ends)
         for place, job in enumerate(elements[Job]):
-            yield words.function("need", [job], False) == self.need.values[place,]
+            yield signature.function("need", [job], False) == self.need.values[place,]
             for name, images in self.maps.items():
-                yield z3.Function(name, job.sort(), words.sorts[Queue])(job) == elements[Queue][images[place]]
+                yield z3.Function(name, job.sort(), signature.sorts[Queue])(job) == elements[Queue][images[place]]
         for cell, raw in zip(self.machine.cells(), self.state, strict=True):
             at = [elements[sort][place] for sort, place in zip(cell.variable.sorts, cell.indices, strict=True)]
             is_flag = cell.variable.domain is bool
-            yield words.function(cell.variable.name, at, is_flag) == (bool(raw) if is_flag else raw)
-        for expr, name in words._names.values():
+            yield signature.function(cell.variable.name, at, is_flag) == (bool(raw) if is_flag else raw)
+        for expr, name in signature._names.values():
             if isinstance(expr, Quantified) and expr.type != BOOL:
                 for chosen in itertools.product(*(enumerate(elements[type(symbol)]) for symbol in name.free)):
                     env = {symbol.uid: place for symbol, (place, _) in zip(name.free, chosen, strict=True)}
-                    term = words.function(name.text, [element for _, element in chosen], False)
+                    term = signature.function(name.text, [element for _, element in chosen], False)
                     yield term == self.semantics.evaluate(expr, self.state, env)
 
 
@@ -102,8 +102,8 @@ class World:
 def test_no_law_contradicts_a_real_state(seed: int) -> None:
     chance = random.Random(seed)
     world = World(chance)
-    sums = Sums(Obligations(world.words, Deadline(None)).prove, open=world.words.open)
-    ground = Ground(world.words)
+    sums = Sums(Obligations(world.signature, Deadline(None)).prove, open=world.signature.open)
+    ground = Ground(world.signature)
     env = {symbol.uid: ground.elements.new(Job, symbol.name) for symbol in world.symbols}
     said = [env[uid] == world.elements[Job][place] for uid, place in world.places.items()]
     for number in chance.sample(world.numbers, 3):
@@ -114,7 +114,7 @@ def test_no_law_contradicts_a_real_state(seed: int) -> None:
         for _ in range(3):
             weights = [chance.choice((-2, -1, 1, 2)) for _ in comparison.rests]
             said += [comparison.law(weights), comparison.law([-weight for weight in weights])]
-    solver = world.words.terms.solver()
+    solver = world.signature.terms.solver()
     solver.add(*said, *ground.clauses, *world.facts())
     assert solver.check() == z3.sat
 
@@ -129,9 +129,9 @@ def test_a_fact_about_one_job_empties_no_count_about_another(order):
     job, queue = Job("j"), Queue("q")
     is_nowhere = Quantified("all", (queue,), ~is_in[job, queue])
     places = Quantified("sum", (queue,), ite(is_in[job, queue], 1, 0))
-    words = Words(m)
+    signature = Signature(m)
     for known, counted in ["aa", "ab", "cc", "dc"][::order]:
-        ground, solver = Ground(words), words.terms.solver()
+        ground, solver = Ground(signature), signature.terms.solver()
         solver.add(ground.encoder.truth(is_nowhere, {job.uid: ground.elements.new(Job, known)}))
         solver.add(ground.encoder.number(places, {job.uid: ground.elements.new(Job, counted)}) != 0)
         ground.close()

@@ -11,7 +11,7 @@ from model.parameters.draws.counterexamples import Finder
 from model.parameters.family.building import for_proofs
 from model.parameters.family.open_family import open_family
 from model.parameters.family.sizes import Family
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import TRUE, same
 from model.prove.any_size.certificate.check import Checks
@@ -25,7 +25,7 @@ from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.weights import Weights
 from model.prove.certificate.check import Answer
 from model.prove.certificate.read import read_certificate
-from model.results.argument import Disabling, Naming, Order, Settling, Stopping
+from model.results.argument import Disabling, NamedElement, Order, Settling, Stopping
 from model.results.verdict import Outcome
 from tests.helpers.model.looping_designs import Job, arrivals, backoff, pairing, preemption
 
@@ -62,7 +62,7 @@ def test_the_deductions_of_a_right_design_prove_no_faulty_one(unfair_from, tmp_p
     parameters = {"jobs": 2, "size": 2, "quota": 3, "unfair_from": unfair_from}
     family = open_family(for_proofs(backoff), parameters, OPEN, deadline)
     outline = read_outline(read_certificate(tmp_path / "proof.smt2"), family)
-    read = Translation(Words(family.machine, deadline, family.open, family.known), (), Weights)
+    read = Translation(Signature(family.machine, deadline, family.open, family.known), (), Weights)
     assert proves_in_stages(Consequences(read), "served", outline.claims["served"], []) == (not unfair_from)
     with mock.patch(f"{Checks.__module__}._BUDGETS", (60_000,)):
         assert (Checks(family, outline, deadline).solve().answer is Answer.VERIFIED) == (not unfair_from)
@@ -99,7 +99,7 @@ def test_a_deduction_cannot_capture_a_symbol():
         Disabling(0, claim.parameters, TRUE),
         Disabling(0, (), TRUE),
         Settling((), (Read(machine.variables[0], (one,)),)),
-        Naming(one, TRUE, Order(earlier, later, same(later, one))),
+        NamedElement(one, TRUE, Order(earlier, later, same(later, one))),
     ):
         with pytest.raises(AssertionError):
             tail.after(deduction)

@@ -11,7 +11,7 @@ import pytest
 import gangproof
 from model.language import Machine, Read, Sort, all_, any_, argmin, by_size, first, is_argmax, is_argmin, require
 from model.parameters.family.open_family import family_of
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import FALSE, TRUE, both, no, same
 from model.prove.any_size.certificate.check import Checks
@@ -21,7 +21,7 @@ from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.progress import proves_in_stages
 from model.prove.any_size.logic.translation import Translation
 from model.prove.certificate.check import Answer
-from model.results.argument import Argument, Order, Stage
+from model.results.argument import Argument, Order, ProofStage
 from model.results.verdict import Outcome
 
 CLAIM = "deadlock_free"
@@ -181,13 +181,17 @@ JOB, EARLIER, LATER = map(Job, ("job", "earlier", "later"))
 
 
 def by_induction(machine: Machine, precedes) -> Argument:
-    all_done = Stage((JOB,), Read(machine.variables[0], (JOB,)), ("finish",), order=Order(EARLIER, LATER, precedes))
-    return Argument(stages=(all_done, Stage((), FALSE, conditions=(0,))))
+    all_done = ProofStage(
+        (JOB,), Read(machine.variables[0], (JOB,)), ("finish",), order=Order(EARLIER, LATER, precedes)
+    )
+    return Argument(stages=(all_done, ProofStage((), FALSE, conditions=(0,))))
 
 
 def is_proved(precedes) -> bool:
     machine = polite().finish()
-    return proves_in_stages(Consequences(Translation(Words(machine), ())), CLAIM, by_induction(machine, precedes), [])
+    return proves_in_stages(
+        Consequences(Translation(Signature(machine), ())), CLAIM, by_induction(machine, precedes), []
+    )
 
 
 def failed_check(precedes) -> str | None:

@@ -10,7 +10,7 @@ import z3
 
 import gangproof
 from model.language import Machine, Sort, all_, by_size, ite, require, sum_
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.prove.any_size.logic.products import Factor, Products
 from model.prove.any_size.logic.query import Query
 from model.prove.certificate.check import Answer
@@ -116,14 +116,14 @@ def test_a_fault_at_requests_that_no_sample_has_is_not_proved_away() -> None:
 
 @pytest.mark.extended
 def test_the_laws_hold_for_numbers_of_each_sign() -> None:
-    words = Words(growing().finish())
-    unknowns = z3.Ints("a b c", words.terms.context)
+    signature = Signature(growing().finish())
+    unknowns = z3.Ints("a b c", signature.terms.context)
     laws: list[z3.BoolRef] = []
-    products = Products(words, laws, is_exact=False)
+    products = Products(signature, laws, is_exact=False)
     for op, pair in itertools.product(("*", "%"), itertools.permutations(unknowns, 2)):
         products.apply(op, *map(Factor, pair))
     assert len(laws) > len(products.definitions)
-    solver = words.terms.solver()
+    solver = signature.terms.solver()
     solver.add(*products.define(), z3.Not(z3.And(laws)))
     for values in itertools.product((-2, 0, 1, 2, 5), repeat=3):
         assert solver.check([unknown == value for unknown, value in zip(unknowns, values, strict=True)]) == z3.unsat

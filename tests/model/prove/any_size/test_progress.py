@@ -7,14 +7,14 @@ import pytest
 
 import gangproof
 from model.language import Const, Machine, Read, Sort, require, weak
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import FALSE, TRUE, minus
 from model.prove.any_size import prove_any_size
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.progress import proves_in_stages
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.weights import Weights
-from model.results.argument import Argument, Rank, RankTerm, Stage
+from model.results.argument import Argument, ProofStage, Rank, RankTerm
 from model.results.verdict import Outcome
 from tests.helpers.model.ending_designs import OPEN_VALUES
 from tests.helpers.model.stuck_specs import (
@@ -61,9 +61,9 @@ def is_accepted(machine, *, idle=(), offset=0, **changes) -> bool:
     job = Job("job")
     term = RankTerm(1, (job,), minus(Read(machine.variables[0], (job,)), Const(offset)))
     argument = Argument(
-        stages=(Stage((), FALSE, ("work",), (0,)),), rank=Rank(((term,),), frozenset(idle)), waiting=TRUE
+        stages=(ProofStage((), FALSE, ("work",), (0,)),), rank=Rank(((term,),), frozenset(idle)), waiting=TRUE
     )
-    read = Translation(Words(machine.finish()), (), Weights)
+    read = Translation(Signature(machine.finish()), (), Weights)
     return proves_in_stages(Consequences(read), "ends", replace(argument, **changes), read.ends)
 
 
@@ -73,7 +73,7 @@ def test_the_logic_refuses_each_wrong_part_of_an_argument():
     assert not is_accepted(countdown(), offset=1)
     assert not is_accepted(countdown(), rank=Rank(()))
     assert not is_accepted(countdown(), waiting=FALSE)
-    assert not is_accepted(countdown(), stages=(Stage((), FALSE, (), (0,)),))
+    assert not is_accepted(countdown(), stages=(ProofStage((), FALSE, (), (0,)),))
     assert not is_accepted(countdown(step=0))
     assert not is_accepted(countdown(step=0), idle=["work"])
     assert not is_accepted(countdown(step=2), offset=-1)

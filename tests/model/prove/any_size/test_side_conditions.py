@@ -8,14 +8,14 @@ from model.explore import Exploration
 from model.language import Machine, Read, Sort, by_size, require, weak
 from model.parameters.family.open_family import family_of
 from model.parameters.points import built
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import FALSE, TRUE, Unreadable
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.liveness import last_state
 from model.prove.any_size.logic.progress import proves_in_stages
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.weights import Weights
-from model.results.argument import Argument, Rank, RankTerm, Stage
+from model.results.argument import Argument, ProofStage, Rank, RankTerm
 from model.results.verdict import Outcome
 
 
@@ -43,11 +43,11 @@ def countdown(*, is_fair: bool = True, price: int = 1) -> Machine:
 
 def is_proved(machine: Machine) -> bool:
     """Offer the obvious rank, each end of a range that holds, and each action that the logic calls disabled."""
-    read = Translation(Words(machine), (), Weights)
+    read = Translation(Signature(machine), (), Weights)
     logic = Consequences(read)
     rank = Rank(((RankTerm(1, (), Read(machine.variables[0], ())),),))
     disabled = last_state(logic, machine.properties[0], rank, TRUE).disabled
-    argument = Argument(stages=(Stage((), FALSE, tuple(disabled), (0,)),), rank=rank, waiting=TRUE)
+    argument = Argument(stages=(ProofStage((), FALSE, tuple(disabled), (0,)),), rank=rank, waiting=TRUE)
     ends_of_left = [end for end in read.ends if end.variable.name == "left"]
     invariant = [end for end in read.ends if read.is_inductive([*ends_of_left, end])]
     return proves_in_stages(logic, "ends", argument, invariant)

@@ -7,7 +7,7 @@ from hypothesis import given, settings
 
 from model.language import Expr, Machine, Op, PropertyKind, Quantified, Sort, Symbol
 from model.language.terms.types import BOOL
-from model.parameters.smt.signature import Words
+from model.parameters.smt.signature import Signature
 from model.parameters.smt.solving import Deadline
 from model.parameters.smt.terms import ONE, TRUE, Unreadable, all_of, freshened
 from model.prove.any_size.logic.effects import step_of
@@ -35,7 +35,7 @@ def agree(machine: Machine, most: int) -> int:
     steps were compared."""
     semantics = Semantics(machine)
     states = list(explore(machine).distance)[:most]
-    sums = Sums(Obligations(Words(machine), Deadline(60)).prove)
+    sums = Sums(Obligations(Signature(machine), Deadline(60)).prove)
     of_states = (PropertyKind.ALWAYS, PropertyKind.SOMETIMES, PropertyKind.POSSIBLE)
     written = [p.condition for p in machine.properties if p.kind in of_states]
     written += [
@@ -99,7 +99,7 @@ def test_sums_of_gang_after_steps() -> None:
 def test_double_sums_have_one_normal_form() -> None:
     """The sum over nodes of what a node holds is the sum over all pairs, in whatever order."""
     machine = gang()
-    sums = Sums(Obligations(Words(machine), Deadline(60)).prove)
+    sums = Sums(Obligations(Signature(machine), Deadline(60)).prove)
     total = next(p for p in machine.properties if p.name == "quota_never_exceeded")
     found = list(ghosts(sums.normal(total.condition)))
     assert len(found) == 2

@@ -18,7 +18,7 @@ from model.prove.any_size.certificate import tails as certificate_rules
 from model.prove.any_size.certificate.counters import Counters
 from model.prove.any_size.certificate.deductions import deduction_entries, with_entry
 from model.prove.any_size.certificate.notation import Notation
-from model.prove.any_size.certificate.translation import Translation, sort_of
+from model.prove.any_size.certificate.translation import CertificateTerms, sort_of
 from model.prove.any_size.logic import tails as prover_rules
 from tests.helpers.model.random_deductions import cases, environments
 from tests.helpers.model.structures import Structure
@@ -59,7 +59,7 @@ def certificate_accepts(rules, case) -> bool:
     deductions = ()
     for key, text in deduction_entries((*case.earlier, case.deduction), claim, notation):
         deductions = with_entry(deductions, key, text, claim, notation)
-    tail = rules(Translation(family, lambda: None), claim, TRUE)
+    tail = rules(CertificateTerms(family, lambda: None), claim, TRUE)
     *_, checks = map(tail.deduce, deductions)
     if not all(is_valid(check.goal, check.premises, loop) for check in checks):
         return False

@@ -14,7 +14,7 @@ from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.counters import Counters
 from model.prove.any_size.certificate.formulas import Inexpressible
 from model.prove.any_size.certificate.notation import Notation
-from model.prove.any_size.certificate.translation import Translation, any_cell, bind, sort_of
+from model.prove.any_size.certificate.translation import CertificateTerms, any_cell, bind, sort_of
 from model.semantics import Fault, FaultKind, Semantics
 from model.strategies import machines
 from specs.gang import gang
@@ -34,7 +34,7 @@ class Comparison:
         self.machine = for_proofs(lambda: machine)()
         self.semantics = Semantics(self.machine)
         self.family = Family(self.machine, {}, 0, ())
-        self.translation = Translation(self.family, lambda: None)
+        self.translation = CertificateTerms(self.family, lambda: None)
         self.counters = Counters(lambda: None)
         self.cells = self.machine.cells()
         self.positions = {(cell.variable.name, cell.indices): number for number, cell in enumerate(self.cells)}

@@ -10,7 +10,7 @@ values are to be covered. The function gets a *stand-in* for it, which records e
         need = m.constant("need", Job, size)
         ...
 
-`Opening` takes these steps:
+`SymbolicEvaluation` takes these steps:
 
 1. `AcceptedPaths` calls the function once for each outcome of its comparisons. One *path* builds a machine, with
    ``size`` and ``quota`` as unknowns. The other ends in the spec's own error, so its values are left out.
@@ -35,11 +35,11 @@ from model.parameters.family.sizes import Family
 from model.parameters.family.subject import OpenParameters, Subject
 
 
-class Opening:
+class SymbolicEvaluation:
     """Establishes that the spec ``subject`` is one machine for all values of the parameters ``names``.
 
-    Call ``Opening(subject, names).tested().family()``. The three are separate because the test takes most of the time.
-    So a caller that looks for the parameters that can be open may construct several, and test only the last.
+    Call ``SymbolicEvaluation(subject, names).tested().family()``. The three are separate because the test takes most of
+    the time. So a caller that looks for the parameters that can be open may construct several, and test only the last.
     """
 
     def __init__(self, subject: Subject, names: Sequence[str]) -> None:
@@ -48,8 +48,8 @@ class Opening:
         self._comparisons: Final = Comparisons(self._parameters, self._paths)
         self._comparisons.check_same(self._paths.accepted)
 
-    def tested(self) -> Opening:
-        """Compare the machine with ordinary ones at several small and large values, and return this opening."""
+    def tested(self) -> SymbolicEvaluation:
+        """Compare the machine with ordinary ones at several small and large values, and return this evaluation."""
         self._comparisons.compare_at_other_values()
         return self
 

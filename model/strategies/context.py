@@ -1,8 +1,8 @@
 """What a random expression may use at one place in a random machine, and how to draw a choice there.
 
 An expression must be well typed, and index each variable with symbols that are bound. For example, inside an action
-with the parameter ``a: App``, it may read ``held[a]``, but ``free[n]`` only under a quantifier over nodes. A `Scope`
-keeps track of that while ``terms.py`` draws.
+with the parameter ``a: App``, it may read ``held[a]``, but ``free[n]`` only under a quantifier over nodes. A
+`TermContext` keeps track of that while ``terms.py`` draws.
 
 Earlier options and False are the simpler choices, so Hypothesis shrinks a failing machine towards those.
 """
@@ -80,7 +80,7 @@ def _below(count: int) -> st.SearchStrategy[int]:
 
 
 @dataclass(frozen=True, eq=False)
-class Scope:
+class TermContext:
     """The declarations and symbols that a term may use."""
 
     draw: DrawFn
@@ -125,8 +125,8 @@ class Scope:
         """A name for a bound variable."""
         return next(name for name in _LOOP_NAMES if name not in self.names)
 
-    def inside(self, name: str, sort: type[Sort]) -> Scope:
-        """The scope under a binder."""
+    def inside(self, name: str, sort: type[Sort]) -> TermContext:
+        """The context under a binder."""
         return replace(self, names={**self.names, name: sort})
 
     def named(self, sort: type[Sort]) -> list[str]:
@@ -134,7 +134,7 @@ class Scope:
         return [name for name, own_sort in self.names.items() if own_sort is sort]
 
     def readable(self, kind: type | None) -> list[Declared]:
-        """Variables of ``kind`` (range, bool, enum.Enum) whose indices can be filled from the scope."""
+        """Variables of ``kind`` (range, bool, enum.Enum) whose indices can be filled from the context."""
         return [
             variable
             for variable in self.variables

@@ -3,7 +3,7 @@
 Each table that differs becomes a variable that no action writes, and each point becomes an initial state. One search
 then covers a hundred points, and the first state of a counterexample says which of them has the fault.
 
-The tables come from `declarations`, without a full build. So a screen can miss a fault, and what it finds is only a
+The tables come from `declarations`, without a full build. So this search can miss a fault, and what it finds is only a
 suspect, which the caller must build and check.
 """
 
@@ -33,7 +33,7 @@ _POINT: Final = "point number"
 """No variable of a spec has a space in its name."""
 
 
-class Screen:
+class BatchSearch:
     """``machine`` with other entries in its tables, within the range of those in ``samples``.
 
     Raises SpecError if that machine is too large, or may overflow.
@@ -94,7 +94,7 @@ class Screen:
 
 
 def point_of(run: Trace) -> int:
-    """The position, among the points of a `Screen.search`, of the one with this run."""
+    """The position, among the points of a `BatchSearch.search`, of the one with this run."""
     return int(run.initial[_POINT])
 
 

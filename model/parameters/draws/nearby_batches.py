@@ -1,17 +1,18 @@
 """Covers a hundred sets for the price of one build, around one nearby set after another.
 
 A build takes far longer than the search of a small set. But many sets differ only in constant tables, and one compiled
-`Screen` can search those together. Suppose that ``size`` and ``priority`` fill tables, and ``slots`` is in a guard:
+`BatchSearch` can search those together. Suppose that ``size`` and ``priority`` fill tables, and ``slots`` is in a
+guard:
 
     centre      size=1,2,1,1 priority=0,1,0,0 slots=2       built in full
-    screened    size=2,2,1,1 priority=0,1,0,2 slots=2       only the tables are computed, also if Python does that
+    in a batch  size=2,2,1,1 priority=0,1,0,2 slots=2       only the tables are computed, also if Python does that
                 size=1,1,2,1 priority=1,0,0,1 slots=2       ...
 
 The first centre is the given set. The others come from `nearby`, so most have one more element, or other ``slots``.
-For a change, the old spec is screened at the same sets, and the two searches are compared.
+For a change, the old spec is searched at the same sets, and the two searches are compared.
 
-A parameter that changes a table may also change a body, which a screen does not notice. So it can miss a fault, and
-what it finds is only a suspect.
+A parameter that changes a table may also change a body, which a `BatchSearch` does not notice. So it can miss a fault,
+and what it finds is only a suspect.
 """
 
 from __future__ import annotations
@@ -29,9 +30,9 @@ from model.explore import Exploration
 from model.language import Machine, SpecError
 from model.parameters.building import COST_TO_CALL
 from model.parameters.declarations import Declarations, Tables, declarations_at
+from model.parameters.draws.batch_search import MAX_POINTS, BatchSearch, point_of
 from model.parameters.draws.batches import Batch, Suspect
 from model.parameters.draws.nearby import distinct, nearby_sets, redrawn
-from model.parameters.draws.screen import MAX_POINTS, Screen, point_of
 from model.parameters.draws.search import DrawnSearch
 from model.parameters.draws.shrinking import restored
 from model.parameters.draws.space import Value
@@ -63,19 +64,19 @@ class _Neighbour(NamedTuple):
     tables: Tables
 
 
-def screened(search: DrawnSearch, names: Container[str] | None = None) -> Iterator[Batch]:
+def nearby_batches(search: DrawnSearch, names: Container[str] | None = None) -> Iterator[Batch]:
     """Yield a batch around the given set, and then around each nearby set. Only ``names`` count, if they are given."""
-    screening = _Screening(search, names)
+    batches = _NearbyBatches(search, names)
     misses = skipped = 0
-    for centre in itertools.chain([search.space.given], nearby_sets(search.space, screening.random)):
+    for centre in itertools.chain([search.space.given], nearby_sets(search.space, batches.random)):
         search.budget.spend(COST_TO_CALL)
         declared = declarations_at(search.finder.build, centre)
-        if declared is None or screening.is_too_large(declared.sizes):
+        if declared is None or batches.is_too_large(declared.sizes):
             skipped += 1
             if skipped == _MAX_SKIPPED:
                 return
             continue
-        batch = screening.batch_around(_Centre(search, centre, declared))
+        batch = batches.batch_around(_Centre(search, centre, declared))
         yield batch
         misses = 0 if batch.count else misses + 1
         if misses == _MAX_MISSES:
@@ -107,7 +108,7 @@ class _Centre:
                 yield _Neighbour(point, tables)
 
 
-class _Screening:
+class _NearbyBatches:
     """Searches one batch after another, and no set twice."""
 
     def __init__(self, search: DrawnSearch, names: Container[str] | None) -> None:
@@ -139,35 +140,40 @@ class _Screening:
         if machine is None:
             return Batch()
         try:
-            screen = self._screen(machine, first)
-            accepted = itertools.chain(first, (other for other in new if screen.accepts(other.tables)))
-            return self._batch(centre, machine, screen, accepted, in_tables)
+            batch_search = self._compiled(machine, first)
+            accepted = itertools.chain(first, (other for other in new if batch_search.accepts(other.tables)))
+            return self._batch(centre, machine, batch_search, accepted, in_tables)
         except SpecError:  # with its tables as variables, the machine is too large, or may overflow
             return Batch()
 
     def _batch(
-        self, centre: _Centre, machine: Machine, screen: Screen, drawn: Iterator[_Neighbour], in_tables: Sequence[Value]
+        self,
+        centre: _Centre,
+        machine: Machine,
+        batch_search: BatchSearch,
+        drawn: Iterator[_Neighbour],
+        in_tables: Sequence[Value],
     ) -> Batch:
         sets = list(itertools.islice(drawn, _PILOT_SETS))
-        explored = self._explored(screen, sets)
+        explored = self._explored(batch_search, sets)
         if not explored.verdict.coverage.complete:
             self._too_large.append(centre.sizes)
         fitting = _PILOT_SETS * (_STATES_PER_BATCH // 2) // max(1, explored.verdict.coverage.distinct_states)
         if fitting > _PILOT_SETS:
             sets += itertools.islice(drawn, min(fitting, MAX_POINTS) - _PILOT_SETS)
-            explored = self._explored(screen, sets)
+            explored = self._explored(batch_search, sets)
 
         violations = traced_violations(explored.verdict.properties)
         suspects = self._regressions(centre, machine, sets, explored) if violations else None
         is_compared = suspects is not None
         if suspects is None:
             found = [Suspect(own.name, sets[point_of(own.trace)].point) for own in violations if own.trace is not None]
-            suspects = [self._nearer_to_given(suspect, centre, screen, in_tables) for suspect in found]
+            suspects = [self._nearer_to_given(suspect, centre, batch_search, in_tables) for suspect in found]
         if not explored.verdict.coverage.complete:
             return Batch(suspects=suspects, is_compared=is_compared)
         try:
             is_sought = self._search.finder.seeks_hidden_deadlocks
-            hiding = screen.hiding_a_deadlock(explored, self._names) if is_sought else None
+            hiding = batch_search.hiding_a_deadlock(explored, self._names) if is_sought else None
         except OutOfBudget:  # one check is missing, so these sets do not count as covered
             return Batch(suspects=suspects, is_compared=is_compared)
 
@@ -193,47 +199,49 @@ class _Screening:
         # We have only the new spec's tables at the other sets. The old spec gets those, if it agrees at the centre.
         if any(centre.tables.get(table.name, table.values) != table.values for table in old.tables):
             return None
-        old_screen = self._screen(old, sets)
-        before = self._explored(old_screen, sets)
+        old_search = self._compiled(old, sets)
+        before = self._explored(old_search, sets)
         if not before.verdict.coverage.complete:
             return None
         steps = explored.verdict.coverage.transitions
-        self._search.budget.spend(old_screen.cost.to_search(0, _COST_TO_COMPARE * steps))
+        self._search.budget.spend(old_search.cost.to_search(0, _COST_TO_COMPARE * steps))
         runs = dict(baseline.regressions(before, explored))
         for violation in traced_violations(explored.verdict.properties):
             if violation.trace is not None and baseline.is_taken_as_healed(violation.name):
                 runs.setdefault(violation.name, violation.trace)
         return [Suspect(name, sets[point_of(run)].point) for name, run in runs.items()]
 
-    def _nearer_to_given(self, suspect: Suspect, centre: _Centre, screen: Screen, values: Sequence[Value]) -> Suspect:
+    def _nearer_to_given(
+        self, suspect: Suspect, centre: _Centre, batch_search: BatchSearch, values: Sequence[Value]
+    ) -> Suspect:
         """A drawn set changes many ``values``, and to undo that with full builds would take too long."""
         if suspect.name in self._simplified:
             return suspect
         self._simplified.add(suspect.name)
         space = replace(self._search.space, values=tuple(values))
-        still_fails = functools.partial(self._is_violated, suspect.name, centre, screen)
+        still_fails = functools.partial(self._is_violated, suspect.name, centre, batch_search)
         return Suspect(suspect.name, restored(space, suspect.point, still_fails))
 
-    def _is_violated(self, name: str, centre: _Centre, screen: Screen, point: Point) -> bool:
+    def _is_violated(self, name: str, centre: _Centre, batch_search: BatchSearch, point: Point) -> bool:
         tables = centre.tables_at(point)
-        if tables is None or not screen.accepts(tables):
+        if tables is None or not batch_search.accepts(tables):
             return False
-        verdict = self._explored(screen, [_Neighbour(point, tables)]).verdict
+        verdict = self._explored(batch_search, [_Neighbour(point, tables)]).verdict
         return any(violation.name == name for violation in traced_violations(verdict.properties))
 
-    def _screen(self, machine: Machine, sets: Sequence[_Neighbour]) -> Screen:
-        screen = Screen(machine, [tables for _, tables in sets])
-        self._search.budget.spent += screen.cost.to_compile
-        return screen
+    def _compiled(self, machine: Machine, sets: Sequence[_Neighbour]) -> BatchSearch:
+        batch_search = BatchSearch(machine, [tables for _, tables in sets])
+        self._search.budget.spent += batch_search.cost.to_compile
+        return batch_search
 
-    def _explored(self, screen: Screen, sets: Sequence[_Neighbour]) -> Exploration:
+    def _explored(self, batch_search: BatchSearch, sets: Sequence[_Neighbour]) -> Exploration:
         budget = self._search.budget
-        explored = screen.search(
+        explored = batch_search.search(
             [tables for _, tables in sets],
             _STATES_PER_BATCH,
             time_limit=budget.deadline.left,
             stop=budget.deadline.stop,
         )
         coverage = explored.verdict.coverage
-        budget.spend(screen.cost.to_search(coverage.distinct_states, coverage.transitions))
+        budget.spend(batch_search.cost.to_search(coverage.distinct_states, coverage.transitions))
         return explored

@@ -16,7 +16,7 @@ _INFIX = {"+": "+", "-": "-", "*": "*", "==": "==", "same": "==", "<": "<", "and
 _NEGATED = {"==": "!=", "same": "!=", "<": ">="}
 
 
-class Words:
+class GroundPrinter:
     """Writes expressions over the cells of ``machine``."""
 
     def __init__(self, machine: Machine, names: Mapping[tuple[type[Sort], int], str] | None = None) -> None:
@@ -29,7 +29,7 @@ class Words:
         """Format a single clause, or a quantified lemma."""
         if schema is None:
             return self.clause(clauses[0])
-        return f"{schema.of_all}: {Words(self._machine, schema.names).clause(schema.clause)}"
+        return f"{schema.of_all}: {GroundPrinter(self._machine, schema.names).clause(schema.clause)}"
 
     def cell(self, number: int) -> str:
         """``reals[a, node1]``."""

@@ -1,4 +1,4 @@
-"""A screen must agree with a plain check of each of its points."""
+"""A batch search must agree with a plain check of each of its points."""
 
 import itertools
 
@@ -8,7 +8,7 @@ import gangproof
 from model.explore import explore
 from model.language import Machine, Sort, all_, in_order, ite, local, one_of, require, sum_, when
 from model.parameters.declarations import declarations_at
-from model.parameters.draws.screen import Screen, point_of
+from model.parameters.draws.batch_search import BatchSearch, point_of
 from model.results.verdict import Outcome
 
 pytestmark = pytest.mark.extended
@@ -69,11 +69,11 @@ def violated(verdict):
     return {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
 
 
-def test_a_screen_finds_the_violations_of_a_plain_check_alone_and_in_a_batch():
+def test_a_batch_search_finds_the_violations_of_a_plain_check_alone_and_in_a_batch():
     choices = itertools.product([(1, 2), (2, 2), (4, 1)], [(0, 1), (1, 1)], [(1, 1), (0, 3), (3, 3)])
     points = [dict(zip(("size", "team", "share"), values, strict=True)) for values in choices]
     tables = [declarations_at(preempting, point).tables for point in points]
-    screen = Screen(preempting(), tables)
+    batch = BatchSearch(preempting(), tables)
     plain = [explore(preempting(**point)) for point in points]
     assert {frozenset(violated(verdict)) for verdict in plain} == {
         frozenset(),
@@ -82,17 +82,17 @@ def test_a_screen_finds_the_violations_of_a_plain_check_alone_and_in_a_batch():
         frozenset({"within_node", "comes_to_rest"}),
     }
     for own, expected in zip(tables, plain, strict=True):
-        alone = screen.search([own], 1_000).verdict
+        alone = batch.search([own], 1_000).verdict
         assert violated(alone) == violated(expected)
         assert alone.coverage.actions == expected.coverage.actions
-    together = screen.search(tables, 1_000).verdict
+    together = batch.search(tables, 1_000).verdict
     assert together.coverage.distinct_states == sum(verdict.coverage.distinct_states for verdict in plain)
     for name in ("within_node", "comes_to_rest"):
         assert name in violated(plain[point_of(together[name].trace)])
 
 
 def misleading(size: tuple[int, ...] = (1, 1, 1), room: tuple[int, ...] = (2, 2, 2)) -> Machine:
-    """Right at every point. Its guard is left out only where no job is too large, which a screen cannot know."""
+    """Right at every point. Its guard is left out only where no job is too large, which a batch search cannot know."""
     m = Machine("misleading")
     m.sort(Job, len(size))
     need, capacity = m.constant("need", Job, size), m.constant("capacity", Job, room)
