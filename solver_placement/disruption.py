@@ -29,7 +29,9 @@ Search = Callable[[Cluster, Sequence[str], float], Solution]
 
 
 @dataclass(frozen=True, slots=True)
-class _Budget:
+class _Allowance:
+    """How many of its ``pods`` a disruption budget allows to move."""
+
     pods: frozenset[str]
     allowed: int
 
@@ -107,7 +109,9 @@ def _with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], t
         if len(seen) + budget.allowed >= MAX_BRANCHES:
             bounds = best.phases
             while excess is not None:
-                pinned |= excess[0].pods.difference(excess[1][: excess[0].allowed])
+                budget, moved = excess
+                may_still_move = moved[: budget.allowed]
+                pinned |= budget.pods.difference(may_still_move)
                 best = attempt(pinned)
                 excess = next(_exceeded(budgets, best), None)
             best = _with_bounds(best, bounds, relaxed.bound)
@@ -140,16 +144,16 @@ def refused_pods(cluster: Cluster) -> dict[str, str]:
     }
 
 
-def _budgets(cluster: Cluster) -> list[_Budget]:
+def _budgets(cluster: Cluster) -> list[_Allowance]:
     budgets = cluster.disruption_budgets
     guarded: dict[DisruptionBudget, set[str]] = {budget: set() for budget in budgets}
     for pod in (*cluster.running, *cluster.foreign):
         for budget in guarding_budgets(budgets, pod.name, pod.neighbours.label_map, is_terminating=pod.is_terminating):
             guarded[budget].add(pod.name)
-    return [_Budget(frozenset(guarded[budget]), max(budget.allowed, 0)) for budget in budgets]
+    return [_Allowance(frozenset(guarded[budget]), max(budget.allowed, 0)) for budget in budgets]
 
 
-def _exceeded(budgets: Sequence[_Budget], solution: Solution) -> Iterator[tuple[_Budget, list[str]]]:
+def _exceeded(budgets: Sequence[_Allowance], solution: Solution) -> Iterator[tuple[_Allowance, list[str]]]:
     for budget in budgets:
         if len(moved := [each.pod for each in solution.placement.moves if each.pod in budget.pods]) > budget.allowed:
             yield budget, moved

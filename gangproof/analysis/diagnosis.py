@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING
 
-from gangproof.analysis.outlook_results import BLOCKED, Answer, Diagnosis, Outlook, Prospects
+from gangproof.analysis.outlook_results import BLOCKED, Diagnosis, Outlook, Prospects
 from reference.cluster import Cluster
 from reference.framework import PolicyRun
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from gangproof.analysis.verification.analysis import Analysis
 
 
-__all__ = ["BLOCKED", "Answer", "Diagnosis", "Outlook", "Prospects", "prospects"]
+__all__ = ["BLOCKED", "Diagnosis", "Outlook", "Prospects", "prospects"]
 
 
 def prospects(

@@ -8,7 +8,7 @@ from typing import Final
 from gangproof.analysis import advice
 from gangproof.analysis.fates import Fates
 from gangproof.analysis.inquiry import Attempt, investigate
-from gangproof.analysis.outlook_results import Answer, Outlook
+from gangproof.analysis.outlook_results import Outlook, OutlookAnswer
 from gangproof.analysis.regions import TOO_LARGE, regions_of
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -29,7 +29,7 @@ def is_independent(model: Model, gang: Gang) -> bool:
     return is_free and model.workloads[gang.workload].ends_by_pod
 
 
-def leaves_loop(analysis: Analysis, name: str, budget: Budget) -> Answer:
+def leaves_loop(analysis: Analysis, name: str, budget: Budget) -> OutlookAnswer:
     """Answer for a gang that loses its pods whenever they return. Other work may still end. Raises Exhausted."""
     present = analysis.present()
     part = Part({name}, set(present.members))
@@ -37,14 +37,14 @@ def leaves_loop(analysis: Analysis, name: str, budget: Budget) -> Answer:
     good, bad = fates.good.get(name), fates.bad.get(name)
     if good and bad:
         orders = f"That ends if {advice.order(good, bad.state)}, but not if {advice.order(bad.state, good)}"
-        return Answer(Outlook.UNKNOWN, f"That depends on the order of events. {_EVICTED_AGAIN}. {orders}.", True)
+        return OutlookAnswer(Outlook.UNKNOWN, f"That depends on the order of events. {_EVICTED_AGAIN}. {orders}.", True)
     if doubtful := None if bad else fates.doubtful.get(name):
-        return Answer(Outlook.UNKNOWN, f"Only if {advice.condition(analysis.model, doubtful)}.")
+        return OutlookAnswer(Outlook.UNKNOWN, f"Only if {advice.condition(analysis.model, doubtful)}.")
     outlook, text = (Outlook.WAIT, ", until other work has finished.") if good else (Outlook.STUCK, ".")
     return _answer(fates, name, limit, outlook, _EVICTED_AGAIN + text)
 
 
-def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answer:
+def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> OutlookAnswer:
     """Answer for a gang that has its minimum and asks for more pods. Raises Exhausted."""
     model, start = analysis.model, analysis.model.initial
     gang, one_by_one = model.snapshot.gangs[name], is_independent(model, model.snapshot.gangs[name])
@@ -60,33 +60,37 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
     is_proved = bool(prover and gang.left and prover.can_grow(name))
     if not is_proved and not has_grown(alone := _alone(analysis, start, gang, budget), name):
         if not one_by_one and "volcano.sh/job-name" in gang.definition.task_groups[0].neighbours.label_map:
-            return Answer(Outlook.UNKNOWN, "Only if some of its own running pods finish first.")
+            return OutlookAnswer(Outlook.UNKNOWN, "Only if some of its own running pods finish first.")
         if analysis.impasse.may_gain_by_eviction(start, alone, name):
-            return Answer(Outlook.UNKNOWN, "Only if it is evicted, and then finds more room on other nodes.")
-        return Answer(Outlook.NEVER, f"No. {advice.never('Its remaining pods stay', cause, cause_of(alone, name))}")
+            return OutlookAnswer(Outlook.UNKNOWN, "Only if it is evicted, and then finds more room on other nodes.")
+        return OutlookAnswer(
+            Outlook.NEVER, f"No. {advice.never('Its remaining pods stay', cause, cause_of(alone, name))}"
+        )
     if _may_be_stranded(model, gang):
         text = "Only if room becomes free before its own pods finish. Succeeded pods do not count for minCount."
-        return Answer(Outlook.UNKNOWN, text)
+        return OutlookAnswer(Outlook.UNKNOWN, text)
     parts = analysis.parts(model.initial)
     part = next((each for each in parts if name in each.gangs), Part({name}, {gang.workload}))
     if is_proved or (prover and not _rivals(analysis, part, gang, budget)):
-        return Answer(Outlook.WAIT, f"Yes. {text}", is_one_by_one=one_by_one)
+        return OutlookAnswer(Outlook.WAIT, f"Yes. {text}", is_one_by_one=one_by_one)
     own = {gang.workload}
     runs = Transitions(model, by_pod=own) if one_by_one else Transitions(model, start.changed(), staying=own)
     fates, limit = _searched(analysis, runs, part, name, _has_all_pods if one_by_one else has_grown, budget)
     if bad := fates.bad.get(name):
         why = f"{listed(sorted(bad.state.members.keys() & part.workloads - {gang.workload}))}, which will not finish"
         if name in fates.good:
-            return Answer(Outlook.UNKNOWN, f"Only if it gets the room before {why}.")
+            return OutlookAnswer(Outlook.UNKNOWN, f"Only if it gets the room before {why}.")
         if _may_finish_before_eviction(model, gang):
-            return Answer(Outlook.UNKNOWN, "It gets its pods now, but loses some for good unless it finishes first.")
+            return OutlookAnswer(
+                Outlook.UNKNOWN, "It gets its pods now, but loses some for good unless it finishes first."
+            )
         return _answer(fates, name, limit, Outlook.STUCK, f"Its remaining pods would start without {why}.")
     if doubtful := fates.doubtful.get(name):
         is_own = one_by_one and may_stay(model, gang.workload)
         needed = (
             "its running pods end and no other work takes their room" if is_own else advice.condition(model, doubtful)
         )
-        return Answer(Outlook.UNKNOWN, f"Only if {needed}.")
+        return OutlookAnswer(Outlook.UNKNOWN, f"Only if {needed}.")
     return _answer(fates, name, limit, Outlook.WAIT, text, is_one_by_one=one_by_one)
 
 
@@ -137,11 +141,15 @@ def _searched(
     return fates, investigate([fates], budget)
 
 
-def _answer(fates: Fates, name: str, limit: str, outlook: Outlook, text: str, *, is_one_by_one: bool = False) -> Answer:
+def _answer(
+    fates: Fates, name: str, limit: str, outlook: Outlook, text: str, *, is_one_by_one: bool = False
+) -> OutlookAnswer:
     if name in fates.decided:
-        return Answer(outlook, f"{'Yes' if outlook is Outlook.WAIT else 'No'}. {text}", is_one_by_one=is_one_by_one)
+        return OutlookAnswer(
+            outlook, f"{'Yes' if outlook is Outlook.WAIT else 'No'}. {text}", is_one_by_one=is_one_by_one
+        )
     if not (orders := fates.orders(name)):
         raise Exhausted(limit)
     is_probable = fates.has_samples(name)
     text = advice.probably(text, orders, limit, starts=outlook is Outlook.WAIT, is_probable=is_probable)
-    return Answer(Outlook.UNKNOWN, text, likely=outlook, orders=orders, is_probable=is_probable)
+    return OutlookAnswer(Outlook.UNKNOWN, text, likely=outlook, orders=orders, is_probable=is_probable)

@@ -11,7 +11,7 @@ from functools import cached_property
 
 from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.facts import Facts
-from gangproof.analysis.opening import Opening
+from gangproof.analysis.first_idle import FirstIdleStates
 from gangproof.analysis.packing import depends_on_nodes, may_fit_on_other_nodes
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.budget import Budget
@@ -40,8 +40,8 @@ class ImpasseProof:
         return Room(self._facts.proofs.rules.inventory) if self._facts.proofs.rules else None
 
     @cached_property
-    def _opening(self) -> Opening:
-        return Opening(self._facts, has_sequel=True)
+    def _first_idle(self) -> FirstIdleStates:
+        return FirstIdleStates(self._facts, has_sequel=True)
 
     def blocks(self, gang: str, final: State | None, budget: Budget) -> State | None:
         """If the gang cannot start, return the state in which it has had its best chance. Raises Exhausted.
@@ -50,11 +50,13 @@ class ImpasseProof:
         """
         if not self._facts.proofs.has_known_races:
             return None
-        runs, opening = DefaultRuns(self._model, budget), self._opening
+        runs, first_idle = DefaultRuns(self._model, budget), self._first_idle
         if blocked := self._blocks_in(self._model.initial, gang, final, runs):
             return blocked
         if final and self._facts.present().is_idle and self._blocks_in(self._facts.present(), gang, final, runs):
-            if opening.is_complete(budget) and all(self._blocks_in(each, gang, final, runs) for each in opening.ends):
+            if first_idle.is_complete(budget) and all(
+                self._blocks_in(each, gang, final, runs) for each in first_idle.ends
+            ):
                 return final
         return None
 

@@ -8,8 +8,8 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
+from gangproof.analysis.first_idle import starts_in
 from gangproof.analysis.losses import loss_caveats, losses
-from gangproof.analysis.opening import starts_in
 from gangproof.analysis.regions import effort
 from gangproof.analysis.verification.parts import split
 from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, total

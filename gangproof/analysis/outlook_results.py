@@ -104,7 +104,7 @@ class Diagnosis:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class OutlookAnswer:
     """The part of a ``Diagnosis`` that is about the future."""
 
     outlook: Outlook

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from gangproof.commands.messages import echo, print_message
-from gangproof.output.answer import Answer, to_json, without_notices
-from gangproof.output.notices import faults_of, warnings_of
+from gangproof.output.answer import Answer, to_json, without_warnings
+from gangproof.output.diagnostics import faults_of, warnings_of
 from gangproof.output.text import to_text
 from gangproof.runtime.interrupts import Interrupts as Interrupts
 
@@ -30,7 +30,7 @@ def print_answer(result: object, shown: str | None = None) -> None:
 
 def print_document(result: Answer, **options: Any) -> None:
     """Print the text of a result, without the warnings that it does not state itself."""
-    click.echo(to_text(without_notices(result, **options)))
+    click.echo(to_text(without_warnings(result, **options)))
 
 
 def _indented(answer: object, *, ensure_ascii: bool) -> str:

@@ -26,9 +26,9 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
+from gangproof.output.diagnostics import alarm_of, likely_mistakes_of, unsaid
 from gangproof.output.document import Block, Headline, Lines, Medium, edited
 from gangproof.output.json_views import plain
-from gangproof.output.notices import alarm_of, likely_mistakes_of, unsaid
 from gangproof.output.owners import owner_names
 from gangproof.output.short_repr import short_repr
 from gangproof.output.text import to_text
@@ -111,7 +111,7 @@ def as_markdown(result: Answer, **options: Any) -> str:
     return to_markdown(with_notices(result, **options)) + "\n"
 
 
-def without_notices(result: Answer, **options: Any) -> list[Block]:
+def without_warnings(result: Answer, **options: Any) -> list[Block]:
     """Return what a command prints on standard output: parts 1 and 3. ``options`` are those of `document`."""
     alarm = alarm_of(result)
     blocks: list[Block] = [Headline(alarm)] if alarm else []
@@ -121,7 +121,7 @@ def without_notices(result: Answer, **options: Any) -> list[Block]:
 
 def with_notices(result: Answer, **options: Any) -> list[Block]:
     """Return all four parts: the alarm, the likely mistakes, the document, and the other warnings."""
-    blocks = without_notices(result, **options)
+    blocks = without_warnings(result, **options)
     mistakes = likely_mistakes_of(result)
     if mistakes:
         after_alarm = 1 if alarm_of(result) else 0

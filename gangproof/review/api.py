@@ -16,7 +16,7 @@ from gangproof.inputs.loading import RAY, Input, check_system, paths_of, policy_
 from gangproof.inputs.setups import without_config
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import one_setting, setting_text
-from gangproof.review.build import Budget, Review, build, with_fixes
+from gangproof.review.build import Review, ReviewLimits, build, with_fixes
 from gangproof.review.difference import compare_reviews
 from gangproof.review.draws.answer import write_setting
 from gangproof.review.draws.results import TriedSetting
@@ -93,7 +93,7 @@ def review_cluster(
     _prepare_fixes(fixes, gangs)
     if workload is not None:
         check_empty_directory(Path(workload), [Path(path) for path in (output, fixes) if path is not None])
-    budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
+    budget = ReviewLimits(check_seconds=check_time_limit, place_seconds=time_limit)
     total = chosen_total(total_time_limit, time_limit, check_time_limit)
     with total_limit(total, max(time_limit, check_time_limit)):
         subjects = _subjects(inputs, shared, System(system) if system else None, gang_seed, require_pair=require_pair)

@@ -44,7 +44,7 @@ MAX_EXPLAINED = 5
 
 
 @dataclass(frozen=True, slots=True)
-class Budget:
+class ReviewLimits:
     """The seconds and states of each verification search, and the solver's seconds."""
 
     check_seconds: float = 30.0
@@ -125,7 +125,7 @@ def review(
     *paths: str | Path,
     system: str | None = None,
     policy: str | None = None,
-    budget: Budget | None = None,
+    budget: ReviewLimits | None = None,
     options: Mapping[str, object] | None = None,
     objectives: Sequence[str] = (),
 ) -> Review:
@@ -142,14 +142,14 @@ def review(
 def build(
     subject: Subject,
     policy: str | None = None,
-    budget: Budget | None = None,
+    budget: ReviewLimits | None = None,
     *,
     options: Mapping[str, object] | None = None,
     objectives: Sequence[str] = (),
     analysis: Analysis | None = None,
 ) -> Review:
     """Review an input that is already loaded. ``analysis`` is one of it under this policy, if the caller has that."""
-    budget, system, question = budget or Budget(), subject.system.value, subject.question
+    budget, system, question = budget or ReviewLimits(), subject.system.value, subject.question
     if isinstance(question, Cluster):
         question = replace(question, system=system)
     placed = place(question, policy, min(budget.place_seconds, time_left() / 2), options, objectives)
@@ -247,7 +247,7 @@ def with_fixes(
 
 
 def _analysed(
-    cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None, analysis: Analysis
+    cluster: Cluster, placed: Placed, budget: ReviewLimits, options: Mapping[str, object] | None, analysis: Analysis
 ) -> tuple[Verification, dict[str, Diagnosis], Prospects | None]:
     """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed."""
     seconds = budget.check_seconds
@@ -283,7 +283,9 @@ def _with_outlooks(result: Result, diagnoses: Mapping[str, Diagnosis]) -> Result
     return replace(result, depends_on_order=not is_certain, after_timeouts=tuple(timeouts))
 
 
-def _waiting(cluster: Cluster, placed: Placed, budget: Budget, diagnoses: Mapping[str, Diagnosis]) -> Iterator[Waiting]:
+def _waiting(
+    cluster: Cluster, placed: Placed, budget: ReviewLimits, diagnoses: Mapping[str, Diagnosis]
+) -> Iterator[Waiting]:
     holds, left = cluster.on_hold(), {app.name for app in placed.cluster.applications}
     greedy, optimal = {**holds, **placed.greedy.pending}, {**holds, **placed.shown_solution.placement.pending}
     pending = greedy.keys() | optimal.keys() | diagnoses.keys()
@@ -299,7 +301,7 @@ def _waiting(cluster: Cluster, placed: Placed, budget: Budget, diagnoses: Mappin
         yield Waiting(app, *reasons, corrections, diagnoses.get(app.name))
 
 
-def _waiting_in_ray(ray: RayAnalysis, placed: Placed, budget: Budget) -> Iterator[Waiting]:
+def _waiting_in_ray(ray: RayAnalysis, placed: Placed, budget: ReviewLimits) -> Iterator[Waiting]:
     """Equal tasks and actors have a gang each in the placement, and share one diagnosis."""
     diagnoses, shown = {each.gang: each for each in ray.pending}, set[str]()
     for row in _waiting(placed.cluster, placed, budget, {}):

@@ -10,7 +10,7 @@ from typing import Any
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question, Result, Verdict, Violation, verify
-from gangproof.analysis.verification.budget import current_deadline, time_share
+from gangproof.analysis.verification.budget import shared_limit, time_share
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.placements.wording.amounts import show_limit
 from gangproof.placements.wording.witness import members
@@ -68,7 +68,7 @@ def compare_reviews(build_before: Callable[[], Review], build_after: Callable[[]
     with time_share(1 / 2):
         before = _without_empty_verdicts(build_before())
     found = changes(before, _without_empty_verdicts(build_after()))
-    if (total := current_deadline().total) and total.timeout:
+    if (total := shared_limit().total) and total.timeout:
         caution = f"a regression may be missing, because {total.timeout}"
         after = replace(found.after, timeout=total.timeout, cautions=(*found.after.cautions, caution))
         return replace(found, after=after)

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from gangproof.analysis.editing.shell import block
-from gangproof.analysis.editing.steps import Attachment, Step
+from gangproof.analysis.editing.steps import ApplyStep, Attachment
 from gangproof.output.document import Block, Code, Details, Labelled
 from gangproof.runtime.files import write_text
 from reference.errors import one_line
@@ -24,7 +24,7 @@ class Instructions:
     """``stem`` begins the name of each file. The paths in ``diff`` start at ``base``."""
 
     stem: str
-    steps: Sequence[Step]
+    steps: Sequence[ApplyStep]
     diff: str = ""
     base: Path = Path()
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from gangproof.analysis.verification import Verdict
-from gangproof.output.answer import Answer, without_notices
+from gangproof.output.answer import Answer, without_warnings
 from gangproof.output.rows import Row
 from gangproof.output.text import to_text
 from gangproof.review.build import Review
@@ -116,4 +116,4 @@ class ReviewRecord(Answer):
 
     def text(self, *, verbose: bool = False, with_fixes: bool = False) -> str:
         """Return what ``gangproof review`` prints. For two inputs, that is the differences, unless more is wanted."""
-        return to_text(without_notices(self, verbose=verbose, with_fixes=with_fixes))
+        return to_text(without_warnings(self, verbose=verbose, with_fixes=with_fixes))

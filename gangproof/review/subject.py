@@ -128,8 +128,8 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
 
 def subject_of(source: Source) -> Subject:
     """Return the subject of an input that is read already."""
-    notices, paths = source.collection.notices, [str(each) for each in source.paths]
-    result = LoadResult(source.cluster, notices.result(), (), notices.places(), source.system)
+    diagnostics, paths = source.collection.diagnostics, [str(each) for each in source.paths]
+    result = LoadResult(source.cluster, diagnostics.result(), (), diagnostics.places(), source.system)
     title, findings = ", ".join(each.name for each in source.paths), cluster_findings(result, paths[0])
     return Subject(
         source.cluster,
@@ -187,8 +187,8 @@ def _ray(paths: Sequence[str], title: str) -> Subject:
     from reference.schedulers.ray.read import load_request
 
     request, loaded = load_request(paths)
-    nodes, notices = loaded.cluster, loaded.warnings
-    warnings, findings = notices, tuple(ray_findings(nodes)) if nodes else ()
+    nodes, diagnostics = loaded.cluster, loaded.warnings
+    warnings, findings = diagnostics, tuple(ray_findings(nodes)) if nodes else ()
     spec = nodes.source.get("spec") if nodes else None
     autoscales = nodes is None or nodes.autoscales
     files = tuple(str(path) for path, _ in find_files(paths, with_output=True))

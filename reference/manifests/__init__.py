@@ -16,9 +16,9 @@ writes. ``load(["cluster.json", "new-job.yaml"])`` is the entry point. It takes 
 
 from reference.errors import InputError
 from reference.manifests.assembly.queue_system import System
+from reference.manifests.diagnostics import Place, PlaceOf
 from reference.manifests.load import LoadResult, load
 from reference.manifests.native.write import to_native
-from reference.manifests.notices import Place, PlaceOf
 from reference.parsing.document import ManifestError
 
 __all__ = [

@@ -84,9 +84,9 @@ def note_policies(contents: Contents, cluster: Cluster) -> None:
                 by_effects.setdefault((policy.kind, effects), []).append(policy)
         for (_, effects), matching in by_effects.items():
             affected.setdefault((tuple(matching), effects), []).extend(names)
-    contents.notices.caveats.update(dict.fromkeys(_caveats(affected, len(gangs))))
+    contents.diagnostics.caveats.update(dict.fromkeys(_caveats(affected, len(gangs))))
     for named, _ in affected:
-        contents.notices.add_general(_text(named), named[0].source.document.file)
+        contents.diagnostics.add_general(_text(named), named[0].source.document.file)
 
 
 def _caveats(affected: Mapping[tuple[tuple[_Policy, ...], Effect], list[str]], gang_count: int) -> Iterator[Caveat]:
@@ -127,7 +127,7 @@ def _note_unlisted(contents: Contents) -> None:
         pair = {kind, f"{kind}Binding"}
         if pair <= possible and not pair.isdisjoint(contents.snapshots.unlisted_policies):
             text = f"it is assumed that no {kind} affects workloads: the snapshot could not list policies or bindings"
-            contents.notices.general_caveat(Caveat(kind, text, effects=Effect.ASSUMES))
+            contents.diagnostics.general_caveat(Caveat(kind, text, effects=Effect.ASSUMES))
 
 
 def _only_reports(binding: Field) -> bool:

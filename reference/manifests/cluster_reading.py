@@ -11,7 +11,7 @@ With two waiting Volcano Jobs and a running Deployment, the steps are these:
 One unreadable object of a live cluster must not hide the rest. It is reported, and the steps run again without it.
 
 A *stored* or *live* object comes from an API server, unlike a manifest that was never applied. A *hold* is the reason
-why a waiting pod cannot be scheduled yet. ``notices`` collects the warnings, and why an answer may be wrong.
+why a waiting pod cannot be scheduled yet. ``diagnostics`` collects the warnings, and why an answer may be wrong.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
     """
     skipped = 0
     while skipped < _MAX_SKIPPED:
-        saved = collection.notices.save()
+        saved = collection.diagnostics.save()
         try:
             return _read_once(collection, system)
         except ManifestError as error:
@@ -75,7 +75,7 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
                 raise
             if not is_template:
                 skipped += 1
-            collection.notices.restore(saved)
+            collection.diagnostics.restore(saved)
             _skip(collection, culprit, error, is_template=is_template)
     return _read_once(collection, system)
 
@@ -84,7 +84,7 @@ def _warn_of_unknown_keys(collection: Contents, culprit: Object) -> None:
     """An error about one field may be caused by a slip in another, as when ``replica`` leaves a task without pods."""
     for mistake in object_mistakes(culprit.field, culprit.group, culprit.kind):
         if mistake.is_unknown_key:
-            collection.notices.finding(mistake.field, mistake.text, of_key=True)
+            collection.diagnostics.finding(mistake.field, mistake.text, of_key=True)
 
 
 def _skip(collection: Contents, culprit: Object, error: ManifestError, *, is_template: bool) -> None:
@@ -97,7 +97,7 @@ def _skip(collection: Contents, culprit: Object, error: ManifestError, *, is_tem
     is_bound = field.peek("spec", "nodeName") and field.peek("status", "phase") not in ("Succeeded", "Failed")
     is_work = culprit.kind in ("Pod", "PodGroup", "Workload") or culprit.kind.endswith("Job")
     may_wait = is_work and not (is_template or is_bound or has_ended(culprit))
-    text = collection.notices.skipped(
+    text = collection.diagnostics.skipped(
         field,
         f"{culprit.kind} {culprit.display_name}",
         error,
@@ -151,7 +151,7 @@ def _all_pods(collection: Contents) -> tuple[Sequence[Pod], Sequence[Workload]]:
     pods, workloads = link_workloads(collection.index, existing, now)
     collection.derived.pods = pods
     link_peers(collection, pods, default_spread_keys(collection))  # for kube-scheduler's default spreading
-    collection.derived.leftovers = Leftovers(collection.times, collection.notices)
+    collection.derived.leftovers = Leftovers(collection.times, collection.diagnostics)
     collection.derived.leftovers.find(pods)  # the pods that should have been removed long ago
     return pods, workloads
 
@@ -161,7 +161,7 @@ def _read_namespace_weights(builder: ClusterBuilder) -> None:
     for quota in builder.index.of(CORE, "ResourceQuota"):
         from reference.manifests.volcano.queues import namespace_weight
 
-        weight = namespace_weight(quota.field, builder.notices)
+        weight = namespace_weight(quota.field, builder.diagnostics)
         if weight is not None:
             builder.setup.namespace_weights[quota.namespace] = max(
                 builder.setup.namespace_weights.get(quota.namespace, 1), weight

@@ -9,7 +9,7 @@ Users pass whatever they have, so each document is recognised by its keys, and n
     the keys of a chart    the Helm values of a scheduler                ``helm``
 
 Responses of YuniKorn's REST API go to ``dump``. All these places but ``helm`` are fields of the base class `Contents`,
-as is ``notices``, which collects warnings. A document is a `Field`: a value with its place in a file.
+as is ``diagnostics``, which collects warnings. A document is a `Field`: a value with its place in a file.
 
 A file that the user has named must be one of these forms. In a folder, other documents are skipped with a warning.
 """
@@ -79,7 +79,7 @@ class Collection(Contents):
             culprit = self.index.object_at(error)  # it may have been added before the error
             if culprit is not None:
                 self.index.remove(culprit)
-            self.notices.skipped(root, "a document", error)
+            self.diagnostics.skipped(root, "a document", error)
 
     def _add_document(self, root: Field, is_named: bool) -> None:
         """Recognise a document. Formats share keys, so the more specific tests come first."""
@@ -137,12 +137,12 @@ class Collection(Contents):
         if is_named:
             raise root.error(f"{_ANYTHING}; `gangproof example greedy-loses` writes a small example")
         if isinstance(root.value, dict) and {"apiVersion", "metadata", "spec"} <= root.value.keys():
-            self.notices.lost_objects(f"skipping the object at {root.location}, which has no kind", "")
+            self.diagnostics.lost_objects(f"skipping the object at {root.location}, which has no kind", "")
         else:
             self._note_not_a_manifest(root)
 
     def _note_not_a_manifest(self, root: Field) -> None:
-        self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
+        self.diagnostics.add(root, "skipping a document that is not a manifest", "not a manifest")
 
     def _add_native(self, root: Field) -> None:
         if self.native is not None:
@@ -173,7 +173,7 @@ class Collection(Contents):
         for group in wrapped_groups(self.index):  # the PodGroups within AppWrappers
             self.index.add(group)
         if self._events is not None and not self.index.of(CORE, "Namespace"):  # support bundles have both
-            self.notices.caveat(self._events, Caveat("cluster-info dump", _CLUSTER_INFO, effects=Effect.ASSUMES))
+            self.diagnostics.caveat(self._events, Caveat("cluster-info dump", _CLUSTER_INFO, effects=Effect.ASSUMES))
         self.helm.finish()
 
     def _add_kindless(self, field: Field, is_named: bool) -> None:
@@ -183,7 +183,7 @@ class Collection(Contents):
         elif at(field, "status", "allocatable"):
             self.intake.add(field, "Node", CORE, is_named)
         elif at(field, "spec", "names") is None:  # otherwise a CustomResourceDefinition
-            self.notices.caveat(
+            self.diagnostics.caveat(
                 field,
                 Caveat("kind", "skipping objects that have no kind and are not Pods or Nodes", effects=Effect.ASSUMES),
             )

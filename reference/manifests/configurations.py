@@ -130,7 +130,7 @@ class Replacement:
         used = {id(each) for each in objects}
         unused = {each.kind for kind in new.index.kinds() for each in new.index.of(*kind) if id(each) not in used}
         if unused:
-            contents.notices.add_general(f"only its settings are used, and no {sample(sorted(unused))}", self._file)
+            contents.diagnostics.add_general(f"only its settings are used, and no {sample(sorted(unused))}", self._file)
 
     def apply_to_cluster(self, cluster: Cluster) -> Cluster:
         """Replace the settings of a cluster that has been read. Raises InputError."""
@@ -195,7 +195,7 @@ class Replacement:
         text = self._without_profile(sorted(missing))
         if missing == wanted:
             text += ", so it runs with the stock profile"
-        contents.notices.add_general(text, self._file)
+        contents.diagnostics.add_general(text, self._file)
         caveat = Caveat(SCHEDULER_CONFIGURATION, text, effects=Effect.ASSUMES)
         return replace(cluster, caveats=(*cluster.caveats, caveat))
 

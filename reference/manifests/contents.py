@@ -21,7 +21,7 @@ from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pod_reading import read_pod
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.times import Times
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.yunikorn.dump import Dump
 from reference.parsing.document import Document, Field
 
@@ -120,11 +120,11 @@ class Contents:
     """The contents of all files, in reading order."""
 
     def __init__(self) -> None:
-        self.notices = Notices()
+        self.diagnostics = Diagnostics()
         self.documents: list[Field] = []
         self.named_files: set[str] = set()
         """The files that the user has named, unlike those found in a folder."""
-        self.index = Index(self.notices)
+        self.index = Index(self.diagnostics)
         self.unindexed = Unindexed()
         self.nodes: dict[str, Node] = {}
         self.node_fields: dict[str, Field] = {}
@@ -134,7 +134,7 @@ class Contents:
         """The responses of YuniKorn's REST API."""
         self.native: tuple[Field, Cluster] | None = None
         self.snapshots = Snapshots()
-        self.derived = Derived(leftovers=Leftovers(Times(self.index, {}), self.notices))
+        self.derived = Derived(leftovers=Leftovers(Times(self.index, {}), self.diagnostics))
         self.history = History()
 
     def continue_from(self, earlier: Contents) -> None:

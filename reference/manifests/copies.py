@@ -42,7 +42,7 @@ def store(contents: Contents, obj: Object, field: Field, is_named: bool) -> None
     if is_named and file in contents.named_files and file != field.document.file and first.field.value == field.value:
         return
     if kind == "Node":
-        node = read_node(field, contents.notices)
+        node = read_node(field, contents.diagnostics)
         contents.add_node(node, field)
         note_node(node, contents.index)
     elif kind == "ConfigMap":
@@ -59,12 +59,12 @@ def _apply(contents: Contents, manifest: Object, live: Object) -> None:
     if _has_pods(live):
         contents.index.replace(live)
         text = f"{name} already exists in the cluster: its manifest is ignored; rename it to add a second one"
-        contents.notices.caveat(manifest.field, Caveat("duplicate object", text, effects=Effect.ASSUMES))
+        contents.diagnostics.caveat(manifest.field, Caveat("duplicate object", text, effects=Effect.ASSUMES))
     elif _is_bound(live):
         contents.index.replace(live)
-        contents.notices.add(manifest.field, f"{name} is already bound in the cluster: its manifest is ignored")
+        contents.diagnostics.add(manifest.field, f"{name} is already bound in the cluster: its manifest is ignored")
     else:
-        contents.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
+        contents.diagnostics.add(manifest.field, f"this manifest replaces the cluster's {name}")
         _replace(contents, live, manifest)
 
 
@@ -81,7 +81,7 @@ def _merge_copies(contents: Contents, first: Object, second: Object) -> None:
     else:
         if _conflicts(_settings(listed), _settings(exported)) or listed.spec.value != exported.spec.value:
             text = f"this copy of {first.kind} {first.display_name} replaces the one at {listed.field.location}"
-            contents.notices.add(exported.field, text, "replaced copy")
+            contents.diagnostics.add(exported.field, text, "replaced copy")
         _replace(contents, listed, exported)
 
 
@@ -95,7 +95,7 @@ def _replace(contents: Contents, old: Object, new: Object) -> None:
         ]
         contents.config_files.queue_config_maps += filter(carried_config, [new.field])
     elif new.kind == "Node" and "nodeID" not in contents.node_fields[new.name].mapping():
-        contents.nodes[new.name] = read_node(new.field, contents.notices)
+        contents.nodes[new.name] = read_node(new.field, contents.diagnostics)
         contents.node_fields[new.name] = new.field
         note_node(contents.nodes[new.name], contents.index)
 
@@ -110,8 +110,8 @@ def _repeated(contents: Contents, obj: Object, first: Object, is_named: bool) ->
         if obj.kind == "ConfigMap":
             contents.config_files.ambiguous_config_maps.add(obj.name)
         text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
-        contents.notices.finding(obj.field, text)
-        contents.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
+        contents.diagnostics.finding(obj.field, text)
+        contents.diagnostics.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
 
 
 def _has_pods(obj: Object) -> bool:

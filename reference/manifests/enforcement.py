@@ -99,7 +99,7 @@ def check_enforcement(builder: ClusterBuilder, cluster: Cluster) -> None:
     pods = (pod for pod in builder.pods if pod.is_active and not (pod.is_daemon or pod.is_terminating))
     for own in by_workload(pods).values():
         check.examine(own)
-    builder.unenforced.report(builder.notices)
+    builder.unenforced.report(builder.diagnostics)
 
 
 def _identity(pod: Pod) -> tuple[str, ...]:
@@ -135,9 +135,9 @@ class _Check:
                     cause = self._at_another_scheduler(scheduler, samples)
                 self._builder.unenforced.add(Request.GANG, pod, gang, cause)
                 if cause:
-                    self._builder.notices.caveats[_UNENFORCED_GANG] = None
+                    self._builder.diagnostics.caveats[_UNENFORCED_GANG] = None
         if self._builder.unenforced.has(Request.GANG, pods[0]) and not all(map(self._may_be_in_gang, samples)):
-            self._builder.notices.caveats[_UNENFORCED_GANG] = None
+            self._builder.diagnostics.caveats[_UNENFORCED_GANG] = None
 
     def _check_places(self, pod: Pod, *, may_have_peers: bool) -> None:
         """A misplaced setting does no harm if the job gets its gang or queue in another way."""
@@ -185,7 +185,9 @@ class _Check:
             unenforced.add(Request.QUEUE, pod, asked, f"it is in {actual}, outside the limit of {limited}")
         if unenforced.has(Request.QUEUE, pod):
             text = f"the limit of {limited} does not count every job that is meant for it (see `lint`)"
-            self._builder.notices.caveats[Caveat("job outside its queue", text, effects=Effect.EXCEEDS_QUOTA)] = None
+            self._builder.diagnostics.caveats[Caveat("job outside its queue", text, effects=Effect.EXCEEDS_QUOTA)] = (
+                None
+            )
 
     def _queue_of(self, pod: Pod) -> str:
         if running := self._builder.bound.running.get(pod.full_name):

@@ -31,9 +31,9 @@ def existing_pods(contents: Contents) -> list[Pod]:
     pods = contents.read_pods()
     if contents.nodes:
         _mark_lost(pods, contents)
-    mark_tainted(pods, contents.nodes, contents.notices)
+    mark_tainted(pods, contents.nodes, contents.diagnostics)
     if _seems_to_lack_pods(pods, contents):
-        contents.notices.general_caveat(_ONE_NAMESPACE)
+        contents.diagnostics.general_caveat(_ONE_NAMESPACE)
     daemon_sets = contents.unindexed.daemon_sets
     if daemon_sets:
         contents.derived.daemon_pods = daemon_pods(daemon_sets, contents.nodes, pods, contents.index)
@@ -45,7 +45,7 @@ def _mark_lost(pods: Sequence[Pod], contents: Contents) -> None:
         if pod.is_bound and pod.node not in contents.nodes:
             pod.state = PodState.LOST
             text = f"pod {pod.full_name} is bound to node {pod.node}, which is not in the input: it is not counted"
-            contents.notices.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
+            contents.diagnostics.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
 
 
 def _seems_to_lack_pods(pods: Sequence[Pod], contents: Contents) -> bool:

@@ -28,7 +28,7 @@ from reference.manifests.core.devices import DEVICE_CLASS, OF_CLASS
 from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import text_at
-from reference.manifests.notices import PlaceOf
+from reference.manifests.diagnostics import PlaceOf
 from reference.manifests.request_labels import GangLabels, ObjectLabels, inheritable_keys
 from reference.manifests.volcano import GROUP_NAME
 from reference.manifests.workloads.base import Workload
@@ -91,7 +91,7 @@ class FutureRequests:
         self._workloads = list({id(pod.workload): pod.workload for pod in self._pods if pod.workload}.values())
         self._owners = [obj for workload in self._workloads for obj in (workload.source, *workload.embedded)]
         """The objects of the workloads, and those that their controllers create from templates."""
-        self._source = contents.notices.source(PlaceOf.GANG, gang.name)
+        self._source = contents.diagnostics.source(PlaceOf.GANG, gang.name)
         """The object that defines the gang, such as its PodGroup."""
         self._is_waiting = gang.state is not GangState.RUNNING or any(pod.is_waiting for pod in self._pods)
         self._is_spark = any("spark-role" in pod.labels for pod in self._pods)

@@ -34,7 +34,7 @@ from reference.manifests.yunikorn.clock import without_later_times
 
 def finish_cluster(builder: ClusterBuilder, claims: Claims, foreign: ForeignPods) -> Cluster:
     """Return the cluster. ``claims`` are those of volumes and devices, and ``foreign`` has other schedulers' pods."""
-    contents, notices = builder.collection, builder.notices
+    contents, diagnostics = builder.collection, builder.diagnostics
     builder.setup.resource_quotas = tuple(refusing_quotas(builder))
     node_pools = read_node_pools(builder)
     cluster = foreign.added_to(build_cluster(builder, read_budgets(builder)))
@@ -43,14 +43,16 @@ def finish_cluster(builder: ClusterBuilder, claims: Claims, foreign: ForeignPods
         cluster = without_later_times(cluster, builder.pods, contents.times)
 
     _note_unknown_configuration(builder, cluster)
-    note_named_nodes(cluster, contents.derived.members, notices)
+    note_named_nodes(cluster, contents.derived.members, diagnostics)
     for caveat in claims.caveats(cluster):
-        notices.general_caveat(caveat)
-    notices.caveats.update(dict.fromkeys(disagreements(cluster, contents)))
-    notices.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
-    notices.caveats.update(dict.fromkeys(gpu_share_doubts(builder, cluster)))
-    notices.caveats.update(dict.fromkeys(unread_caveats(notices.unread.values(), cluster)))
-    notices.caveats.update(dict.fromkeys(empty_spread_doubts(builder.index, cluster.system, contents.derived.members)))
+        diagnostics.general_caveat(caveat)
+    diagnostics.caveats.update(dict.fromkeys(disagreements(cluster, contents)))
+    diagnostics.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
+    diagnostics.caveats.update(dict.fromkeys(gpu_share_doubts(builder, cluster)))
+    diagnostics.caveats.update(dict.fromkeys(unread_caveats(diagnostics.unread.values(), cluster)))
+    diagnostics.caveats.update(
+        dict.fromkeys(empty_spread_doubts(builder.index, cluster.system, contents.derived.members))
+    )
     has_manifests = note_manifests(contents)
     check_enforcement(builder, cluster)
     note_policies(contents, cluster)
@@ -59,8 +61,8 @@ def finish_cluster(builder: ClusterBuilder, claims: Claims, foreign: ForeignPods
         cluster,
         node_pools=node_pools,
         has_unapplied_manifests=has_manifests,
-        caveats=notices.caveats_for([status.definition for status in cluster.statuses]),
-        unread_work=tuple(sorted(notices.unread_work)),
+        caveats=diagnostics.caveats_for([status.definition for status in cluster.statuses]),
+        unread_work=tuple(sorted(diagnostics.unread_work)),
         ownerships=tuple(sorted(builder.gangs.ownerships, key=lambda status: status.gang)),
     )
 
@@ -73,7 +75,7 @@ def _note_unknown_configuration(builder: ClusterBuilder, cluster: Cluster) -> No
     whereabouts = "" if is_supplied else contents.config_files.unknown.get(system, "")
     if whereabouts:
         for caveat in configuration_caveats(cluster, whereabouts):
-            builder.notices.general_caveat(caveat)
+            builder.diagnostics.general_caveat(caveat)
     elif cluster.settings.yunikorn and contents.config_files.unknown_admission:
         handovers = handover_caveats(contents.derived.members, contents.config_files.unknown_admission)
-        builder.notices.caveats.update(dict.fromkeys(handovers))
+        builder.diagnostics.caveats.update(dict.fromkeys(handovers))

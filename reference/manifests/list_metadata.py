@@ -49,8 +49,8 @@ def read_list_metadata(contents: Contents, root: Field) -> None:
         _note_unlisted(contents, root, missing.string_map())
     if metadata.mapping().get("continue"):
         text = f"{root.document.file} has only one page of a longer list, so objects are missing"
-        contents.notices.caveat(root, Caveat(CaveatCode.PARTIAL_LIST.value, text, is_about_input=True))
-        contents.notices.unread_work.add(CaveatCode.PARTIAL_LIST.value)
+        contents.diagnostics.caveat(root, Caveat(CaveatCode.PARTIAL_LIST.value, text, is_about_input=True))
+        contents.diagnostics.unread_work.add(CaveatCode.PARTIAL_LIST.value)
 
 
 def _note_time(contents: Contents, root: Field, metadata: Field, taken_at: int) -> None:
@@ -89,7 +89,7 @@ def _note_unlisted(contents: Contents, root: Field, reasons: Mapping[str, str]) 
             effects = Effect.BLOCKS
     names = ", ".join(f"{resource} ({reason})" for resource, reason in reasons.items())
     text = f"the snapshot could not list {names}"
-    contents.notices.caveat(root, Caveat("snapshot", text, effects=effects, is_about_input=True))
+    contents.diagnostics.caveat(root, Caveat("snapshot", text, effects=effects, is_about_input=True))
 
 
 def _is_snapshot(root: Field) -> bool:

@@ -16,9 +16,9 @@ from reference.manifests.assembly.queue_system import System
 from reference.manifests.cluster_reading import read_cluster
 from reference.manifests.collect import Collection
 from reference.manifests.configurations import Replacement, systems_with_settings
+from reference.manifests.diagnostics import Place, PlaceOf
 from reference.manifests.native.order import order_warnings
 from reference.manifests.native.read import note_places
-from reference.manifests.notices import Place, PlaceOf
 from reference.manifests.resource_names import cpu_name_warning, gpu_unit_warning, resource_warnings
 from reference.manifests.sources import read_files
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
@@ -99,16 +99,16 @@ def load(
         _check(cluster, collection, first)
         _warn_of_likely_mistakes(cluster, collection, first)
     except InputError as error:
-        error.warnings = collection.notices.result()
+        error.warnings = collection.diagnostics.result()
         raise
     unread = {t.file for t in collection.tables if t is not node_table and t is not pod_table}
     sources = tuple(file for file in read if file not in unread)
-    notices = collection.notices
+    diagnostics = collection.diagnostics
     return LoadResult(
         cluster,
-        notices.result(),
+        diagnostics.result(),
         sources,
-        notices.places(),
+        diagnostics.places(),
         _system(cluster.system),
         other_systems=tuple(each for each in systems_with_settings(collection) if not _is_read(each, cluster)),
     )
@@ -119,15 +119,15 @@ def _is_read(system: System, cluster: Cluster) -> bool:
 
 
 def _warn_of_likely_mistakes(cluster: Cluster, collection: Collection, file: str) -> None:
-    notices, is_native = collection.notices, collection.native is not None
+    diagnostics, is_native = collection.diagnostics, collection.native is not None
     if is_native:
         for text in filter(None, (cpu_name_warning(cluster), gpu_unit_warning(cluster), *order_warnings(cluster))):
-            notices.add_general(text, file, code=InputCode.LIKELY_MISTAKE)
+            diagnostics.add_general(text, file, code=InputCode.LIKELY_MISTAKE)
     for each in resource_warnings(cluster, is_native=is_native):
-        if (source := notices.source(each.of, each.name)) is not None:
-            notices.add(source, each.text, code=InputCode.LIKELY_MISTAKE)
+        if (source := diagnostics.source(each.of, each.name)) is not None:
+            diagnostics.add(source, each.text, code=InputCode.LIKELY_MISTAKE)
         else:
-            notices.add_general(each.text, code=InputCode.LIKELY_MISTAKE)
+            diagnostics.add_general(each.text, code=InputCode.LIKELY_MISTAKE)
 
 
 def _no_nodes(files: Sequence[Path], collection: Collection) -> ManifestError:
@@ -147,8 +147,8 @@ def _tables(collection: Collection) -> tuple[Table | None, Table | None]:
     from reference.manifests.openb import choose
 
     return (
-        choose([t for t in collection.tables if t.is_nodes], "gpu_node", collection.notices),
-        choose([t for t in collection.tables if not t.is_nodes], "default", collection.notices),
+        choose([t for t in collection.tables if t.is_nodes], "gpu_node", collection.diagnostics),
+        choose([t for t in collection.tables if not t.is_nodes], "default", collection.diagnostics),
     )
 
 
@@ -175,7 +175,7 @@ def _native(collection: Collection, system: System | None) -> Cluster | None:
     files = [each.document.file for each in others] + [table.file for table in collection.tables]
     if files:
         raise root.invalid(f"a native file describes a whole cluster and cannot be combined with {files[0]}")
-    note_places(root, collection.notices)
+    note_places(root, collection.diagnostics)
     return replace(cluster, system=system.value) if system else cluster
 
 
@@ -192,7 +192,7 @@ def _assembled(
     from reference.manifests.openb import read_gangs, read_nodes, report_unread_columns
 
     for table in filter(None, (node_table, pod_table)):
-        report_unread_columns(table, collection.notices)
+        report_unread_columns(table, collection.diagnostics)
     if node_table:
         for node, row in read_nodes(node_table, shared_gpus):
             collection.add_node(node, row)
@@ -202,7 +202,7 @@ def _assembled(
     queue = cluster.queues.find(DEFAULT_QUEUE)
     if queue is None or not queue.is_leaf:
         raise ManifestError(f"the pod list needs a leaf queue named {DEFAULT_QUEUE}", "", pod_table.file)
-    gangs = read_gangs(pod_table, DEFAULT_QUEUE, gang_seed, collection.notices, shared_gpus)
+    gangs = read_gangs(pod_table, DEFAULT_QUEUE, gang_seed, collection.diagnostics, shared_gpus)
     later = (replace(gang, submitted=gang.submitted + len(cluster.statuses)) for gang in gangs)
     return replace(cluster, applications=(*cluster.applications, *later))
 
@@ -216,4 +216,4 @@ def _check(cluster: Cluster, collection: Collection, file: str) -> None:
     for node in cluster.nodes:
         if not node.counted(total([node.occupied, *used.get(node.name, [])])).fits_in(node.capacity):
             text = f"the pods on node {node.name!r} request more than its allocatable resources"
-            collection.notices.add(collection.node_fields[node.name], text, "overcommitted")
+            collection.diagnostics.add(collection.node_fields[node.name], text, "overcommitted")

@@ -91,7 +91,7 @@ class ObjectIntake:
     def _add_to_index(self, field: Field, kind: str, group: str, number: int, is_named: bool) -> None:
         if kind == "Pod" and not is_named and not any(at(field, "metadata", key) for key in ("name", "generateName")):
             text = "skipping a Pod without a name, such as Spark's templates"
-            self._contents.notices.caveat(field, Caveat("pod template", text, effects=Effect.NONE))
+            self._contents.diagnostics.caveat(field, Caveat("pod template", text, effects=Effect.NONE))
             return
         obj = Object(field, kind, group, number)
         metadata = mapping_at(field, "metadata")

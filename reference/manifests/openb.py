@@ -20,7 +20,7 @@ from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Constraints, Node, Operator, Requirement
 from reference.cluster.resources import MEMORY, VCORE, Resources
 from reference.errors import input_warning, series
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field, ManifestError
 from reference.parsing.harmless_columns import OF_JOBS, OF_NODES, OF_OPENB, OF_TENANTS
 from reference.parsing.tables import cells_by_line, header, rows, whole_number
@@ -74,14 +74,14 @@ def recognise(file: str, text: str, is_named: bool) -> Table | None:
     return None
 
 
-def choose(tables: list[Table], preferred: str, notices: Notices) -> Table | None:
+def choose(tables: list[Table], preferred: str, diagnostics: Diagnostics) -> Table | None:
     """Choose a named table, or else the one in a directory whose file name contains ``preferred``."""
     candidates = [t for t in tables if t.is_named] or tables
     if len(candidates) > 1 and not candidates[0].is_named:
         matching = [t for t in candidates if preferred in t.file.rpartition("/")[2]]
         if len(matching) == 1:
             others = ", ".join(sorted(t.file.rpartition("/")[2] for t in candidates if t is not matching[0]))
-            notices.add_general(f"using this list and skipping {others}", matching[0].file)
+            diagnostics.add_general(f"using this list and skipping {others}", matching[0].file)
             candidates = matching
     if len(candidates) > 1:
         kind = "node list" if candidates[0].is_nodes else "pod list"
@@ -110,7 +110,7 @@ def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Fiel
 
 
 def read_gangs(
-    table: Table, queue: str, seed: int | None, notices: Notices, shared_gpus: bool = False
+    table: Table, queue: str, seed: int | None, diagnostics: Diagnostics, shared_gpus: bool = False
 ) -> list[Application]:
     """Group a pod list into gangs, in order of submission. Without a ``seed``, each pod is a gang."""
     classes: dict[PodClass, list[int]] = {}
@@ -131,10 +131,10 @@ def read_gangs(
     else:
         gangs = _draw_gangs(classes, random.Random(seed))
         text = f"openb has no gangs: {len(names)} pods are grouped into {len(gangs)} by seed {seed}"
-        notices.add_general(text, table.file)
+        diagnostics.add_general(text, table.file)
     if shared and not shared_gpus:
         text = f"of the pods that request a fraction of a GPU ({shared}), each gets a whole GPU"
-        notices.add_general(text, table.file)
+        diagnostics.add_general(text, table.file)
     digits = len(str(len(gangs)))
     return [
         Application(
@@ -192,7 +192,7 @@ def _number(row: Field, column: str, default: int | None = None) -> int:
     return number
 
 
-def report_unread_columns(table: Table, notices: Notices) -> None:
+def report_unread_columns(table: Table, diagnostics: Diagnostics) -> None:
     """Put every gang in doubt if someone has added a column, such as ``used_gpus``, that is not harmless."""
     head = header(table.text, _KNOWN)
     cells = cells_by_line(table.file, table.text, head)
@@ -200,7 +200,7 @@ def report_unread_columns(table: Table, notices: Notices) -> None:
     if unread := unread_columns(head, cells, _KNOWN, harmless):
         text = f"openb's lists have no column {series(unread)}, so it is not read; remove it"
         text += ", or give the table as --nodes" if table.is_nodes else ""
-        notices.general_caveat(unread_caveat(input_warning(text)), table.file)
+        diagnostics.general_caveat(unread_caveat(input_warning(text)), table.file)
 
 
 def _rows(table: Table) -> Iterator[Field]:

@@ -60,4 +60,4 @@ def _note_other_scheduler(
         subject = CaveatCode.WAITING_UNDER_OTHER_SCHEDULER.value
         text += f", and its waiting {'pods' if waiting else 'gangs'} ({waiting or groups}) are not placed"
     text += f" (see --system {name})"
-    builder.notices.general_caveat(Caveat(subject, text, effects=Effect.ASSUMES))
+    builder.diagnostics.general_caveat(Caveat(subject, text, effects=Effect.ASSUMES))

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from reference.cluster import Cluster
 from reference.cluster.resources import PODS, VCORE
 from reference.errors import series
-from reference.manifests.notices import PlaceOf
+from reference.manifests.diagnostics import PlaceOf
 from reference.manifests.quantity import is_gpu
 
 _MOST_GPUS: Final = 32

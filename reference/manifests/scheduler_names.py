@@ -52,10 +52,12 @@ def check_scheduler_names(contents: Contents, pods: Sequence[Pod], of_gang_sched
                 pod.hold = Reason(text, ReasonCode.MISSING_OBJECT, name=name)
             continue
         if name not in UNMODELLED_NAMES:
-            contents.notices.finding(waiting[0].source, f"{unknown}{suggestion(name, SCHEDULER_NAMES)}. {HOW_TO_NAME}")
+            contents.diagnostics.finding(
+                waiting[0].source, f"{unknown}{suggestion(name, SCHEDULER_NAMES)}. {HOW_TO_NAME}"
+            )
         if not set(waiting).isdisjoint(of_gang_scheduler):
             text = f"pods name the scheduler {name}: it is assumed to be another name of the scheduler of their gang"
-            contents.notices.caveat(waiting[0].source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
+            contents.diagnostics.caveat(waiting[0].source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
 
 
 def _unknown_names(contents: Contents, pods: Sequence[Pod]) -> list[str]:

@@ -33,7 +33,7 @@ class SkippedKinds:
     """Collects skipped objects. One that would create pods is a caveat, and one that cannot matter is not mentioned."""
 
     def __init__(self, index: Index) -> None:
-        self._index, self._notices = index, index.notices
+        self._index, self._diagnostics = index, index.diagnostics
         self._kinds: dict[str, Field] = {}
         self._controllers: list[tuple[Field, str]] = []
 
@@ -43,29 +43,29 @@ class SkippedKinds:
             self.add(field, kind)
             return
         text = f"skipping the unknown kind {kind}{suggestion(kind, known)}"
-        self._notices.caveat(field, Caveat(kind, text, effects=EITHER_WAY, is_about_input=True))
-        self._notices.unread_work.add(kind)
+        self._diagnostics.caveat(field, Caveat(kind, text, effects=EITHER_WAY, is_about_input=True))
+        self._diagnostics.unread_work.add(kind)
 
     def add(self, field: Field, kind: str) -> None:
         """Skip an object."""
         if is_irrelevant(field, kind):
             return
         if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
-            self._notices.caveat(
+            self._diagnostics.caveat(
                 field,
                 Caveat("skipped files", f"{field.document.file} has a {kind}, not objects", effects=Effect.ASSUMES),
             )
         elif kind == "NamespaceQueue":  # Volcano 1.16. A job may name one, where we would miss its queue.
             text = "Volcano's NamespaceQueues are not modelled"
-            self._notices.caveat(field, Caveat(kind, text, effects=EITHER_WAY))
+            self._diagnostics.caveat(field, Caveat(kind, text, effects=EITHER_WAY))
         elif kind in _DEFINITIONS or not _creates_pods(field.mapping().get("spec")):
             self._kinds.setdefault(kind, field)
         elif is_stored(field):  # its pods are read regardless of their owner
             self._controllers.append((field, kind))
         else:
             text = f"skipping unsupported kind {kind}: the pods that it would create are not counted"
-            self._notices.caveat(field, Caveat(kind, text, is_about_input=True))
-            self._notices.unread_work.add(kind)
+            self._diagnostics.caveat(field, Caveat(kind, text, is_about_input=True))
+            self._diagnostics.unread_work.add(kind)
 
     def report(self) -> None:
         """Warn once about all kinds that may matter."""
@@ -77,7 +77,7 @@ class SkippedKinds:
                 self._kinds.setdefault(kind, field)
         if kinds := list(self._kinds):
             text = f"skipping unsupported {plural('kind', len(kinds))} {', '.join(kinds)}"
-            self._notices.add(self._kinds[kinds[0]], text)
+            self._diagnostics.add(self._kinds[kinds[0]], text)
 
 
 def _creates_pods(value: object) -> bool:

@@ -51,7 +51,7 @@ def read_files(files: Sequence[tuple[Path, bool]], collection: Collection, progr
         for unread in {id(path.unread): path.unread for path, _ in files if isinstance(path, Member)}.values():
             if unread:
                 text = f"skipping an archive inside an archive: extract {sample(list(unread))} to read it"
-                collection.notices.general_caveat(Caveat("skipped files", text, effects=Effect.ASSUMES))
+                collection.diagnostics.general_caveat(Caveat("skipped files", text, effects=Effect.ASSUMES))
         return [str(path) for path, is_named in files if reader.read(path, is_named)]
     finally:
         reader.report_skipped()
@@ -60,7 +60,7 @@ def read_files(files: Sequence[tuple[Path, bool]], collection: Collection, progr
 
 class _Reader:
     def __init__(self, collection: Collection, folders: Folders, progress: Progress) -> None:
-        self._collection, self._notices = collection, collection.notices
+        self._collection, self._diagnostics = collection, collection.diagnostics
         self._folders, self._progress = folders, progress
         self._kinds = {SCHEDULER_CONFIGURATION, "List", *POLICY_KINDS, *(kind for _, kind in known_kinds())}
         self._skipped: dict[Unrendered, list[str]] = {}
@@ -74,16 +74,18 @@ class _Reader:
             if is_named:
                 raise
             text = f"skipping the empty file {path.name}"  # a failed `kubectl get > FILE` leaves one
-            self._notices.add_general(text, str(path))
+            self._diagnostics.add_general(text, str(path))
             if not (path.content if isinstance(path, Member) else path.stat().st_size):
-                self._notices.caveats[Caveat("skipped files", text, effects=Effect.ASSUMES)] = None
+                self._diagnostics.caveats[Caveat("skipped files", text, effects=Effect.ASSUMES)] = None
             return False
 
     def report_skipped(self) -> None:
         for why, files in self._skipped.items():
-            self._notices.add_general(why.message(len(files)), files[0])
+            self._diagnostics.add_general(why.message(len(files)), files[0])
             if why in self._relevant:
-                self._notices.caveats[Caveat("skipped files", why.message(len(files)), effects=Effect.ASSUMES)] = None
+                self._diagnostics.caveats[Caveat("skipped files", why.message(len(files)), effects=Effect.ASSUMES)] = (
+                    None
+                )
 
     def _read(self, path: Path, data: bytes, is_named: bool) -> bool:
         file = str(path)
@@ -96,12 +98,12 @@ class _Reader:
                     raise ManifestError(message, "", file, 1)
                 text = f"skipping {path.name}: {message}"
                 if _FAILED_LIST.match(data):
-                    self._notices.lost_objects(text, file)
+                    self._diagnostics.lost_objects(text, file)
                 else:
-                    self._notices.general_caveat(Caveat("skipped files", text, effects=Effect.ASSUMES), file)
+                    self._diagnostics.general_caveat(Caveat("skipped files", text, effects=Effect.ASSUMES), file)
                 return False
         if not is_named and not has_input_suffix(path.name) and not self._may_matter(data):
-            self._notices.add_general(f"skipping {path.name}, which has no objects that are read", file)
+            self._diagnostics.add_general(f"skipping {path.name}, which has no objects that are read", file)
             return False
         if format_of_bytes(path, data) == "csv":
             is_ours = is_named or b"cpu_milli" in data[:4096].lower()  # other tables may be in no known encoding
@@ -111,7 +113,7 @@ class _Reader:
         except ManifestError as error:
             if is_template(data, error):
                 if not is_named and _WORK.search(data):
-                    self._notices.lost_objects(f"skipping the template {path.name}: render it first", file)
+                    self._diagnostics.lost_objects(f"skipping the template {path.name}: render it first", file)
                     return False
                 if not is_named:
                     return self._skip(file, data, Unrendered.TEMPLATE)
@@ -129,9 +131,9 @@ class _Reader:
         return True
 
     def _skip_unreadable(self, path: Path, why: str, may_matter: bool = True) -> bool:
-        self._notices.add_general(f"skipping a file that does not parse: {why}")
+        self._diagnostics.add_general(f"skipping a file that does not parse: {why}")
         if may_matter:
-            self._notices.caveats[
+            self._diagnostics.caveats[
                 Caveat("skipped files", f"skipping {path.name}, which does not parse", effects=Effect.ASSUMES)
             ] = None
         return False
@@ -147,7 +149,7 @@ class _Reader:
             problem = f"the table is not an openb node list or pod list, which have the columns {columns}"
             raise ManifestError(f"{problem}. Give any other table of nodes with --nodes", "", file, 1)
         else:
-            self._notices.add_general("skipping a table that is not an openb node list or pod list", file)
+            self._diagnostics.add_general("skipping a table that is not an openb node list or pod list", file)
         return table is not None
 
     def _skip(self, file: str, data: bytes, why: Unrendered) -> bool:

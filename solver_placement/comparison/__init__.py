@@ -10,7 +10,7 @@ decision is the *regret*. A smallest part of the input on which the policy still
 
 Read ``compare.py`` first. It takes these steps:
 
-    yardstick, optima   the fair question to the solver for each policy, and its answer
+    baseline, optima    the fair question to the solver for each policy, and its answer
     measuring           a policy's run, and its gap
     studies             why it loses: by its packing (losses), one decision (regrets), the pods that already run
                         (stranding, moves), or chance (ties)

@@ -5,7 +5,7 @@ A *policy* is a function from a cluster to a placement. A comparison has four st
 1. Each policy runs. ``reference.validate`` checks its placement; an invalid one is reported, and not compared.
 2. The solver finds the optimum, and a bound that no placement can beat. A policy's *gap* is its distance from that.
    It is measured only against placements that it could have made, so one that evicts other pods, or has other quotas,
-   gets an optimum of its own. A `Yardstick` is that question to the solver.
+   gets an optimum of its own. A `Baseline` is that question to the solver.
 3. The *studies* say why each policy loses. The main one, the *losses*, splits what stays idle by its cause.
 4. The input is shrunk to a small example of the loss, called a *witness*.
 
@@ -29,6 +29,7 @@ from reference.cluster import Cluster, Placement
 from reference.placement_metrics import measure
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.comparison.allowance import Allowance, calls_within
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.lazy_fields import Later, replace_lazily
 from solver_placement.comparison.measuring import TimedRun, result_of, timed_run
 from solver_placement.comparison.optima import Optima, distinct_questions
@@ -39,7 +40,6 @@ from solver_placement.comparison.settings import MANY_NODES, Contender, Studies
 from solver_placement.comparison.smallest_cases import with_witnesses
 from solver_placement.comparison.studies import Subject, share_of, with_losses, with_same_pods_optimum, with_ties
 from solver_placement.comparison.witness import Policy
-from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.objectives.amount import counted_resource, with_resource
 from solver_placement.objectives.names import DEFAULT
 
@@ -95,15 +95,15 @@ def compare(
     runs = {name: timed_run(contenders[name].cluster, policy) for name, policy in policies.items()}
 
     # Stage 2. Policies with the same question share one optimum. Without policies, ``cluster`` itself is solved.
-    yardsticks = {name: Yardstick(contenders[name].cluster, run.valid_part, objectives) for name, run in runs.items()}
-    questions = distinct_questions(yardsticks.values() or [Yardstick(cluster, Placement((), ()), objectives)])
+    baselines = {name: Baseline(contenders[name].cluster, run.valid_part, objectives) for name, run in runs.items()}
+    questions = distinct_questions(baselines.values() or [Baseline(cluster, Placement((), ()), objectives)])
     seconds = _seconds_for_optima(time_limit, deadline, has_witness=witness) / len(questions)
-    optima = Optima(list(yardsticks.values()), method, seed, tie_break_limit=studies.tie_break_limit)
+    optima = Optima(list(baselines.values()), method, seed, tie_break_limit=studies.tie_break_limit)
     solutions = [optima.of(question, seconds, most_gangs=studies.most_gangs) for question in questions]
     subjects = {
         # `Optima` remembers its solutions, so nothing is solved again.
-        name: Subject(policy=policies[name], contender=contenders[name], yardstick=own, best=optima.of(own, seconds))
-        for name, own in yardsticks.items()
+        name: Subject(policy=policies[name], contender=contenders[name], baseline=own, best=optima.of(own, seconds))
+        for name, own in baselines.items()
     }
 
     # Stage 3. Every policy needs its gap, so the studies share only what is left after those.
@@ -151,7 +151,7 @@ def _with_gaps(cluster: Cluster, runs: Mapping[str, TimedRun], subjects: Mapping
     """Measure each policy's run against its optimum."""
     results: list[PolicyResult] = []
     for name, subject in subjects.items():
-        result = result_of(name, runs[name], subject.yardstick, subject.best)
+        result = result_of(name, runs[name], subject.baseline, subject.best)
         # ``Comparison.solution`` is the optimum of the first policy. A later one with other quotas carries its own.
         if results and not is_same_question(cluster, subject.contender.cluster):
             result = replace(result, own_optimum=subject.best)

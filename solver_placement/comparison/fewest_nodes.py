@@ -15,9 +15,9 @@ from reference.cluster import Placement
 from reference.validate import validate
 from solver_placement.answer import Objective, Solution, Status, left_out
 from solver_placement.classes.sizes import ProblemTooLarge
+from solver_placement.comparison.baseline import Baseline, decisive
 from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.turns import order_of_submission
-from solver_placement.comparison.yardstick import Yardstick, decisive
 from solver_placement.solve import solve
 
 
@@ -26,17 +26,17 @@ def keeps_pods(placement: Placement, other: Placement) -> bool:
     return _pods(placement) <= _pods(other)
 
 
-def with_same_pods(yardstick: Yardstick, best: Solution, seconds: float) -> Solution:
+def with_same_pods(baseline: Baseline, best: Solution, seconds: float) -> Solution:
     """Return the optimum that keeps the policy's pods, if only the number of nodes can tell the two apart."""
-    own = yardstick.placement
-    breaks_ties_by_nodes = decisive(yardstick.objectives) != yardstick.objectives
-    if not breaks_ties_by_nodes or yardstick.standing(best).falls_short or keeps_pods(own, best.placement):
+    own = baseline.placement
+    breaks_ties_by_nodes = decisive(baseline.objectives) != baseline.objectives
+    if not breaks_ties_by_nodes or baseline.standing(best).falls_short or keeps_pods(own, best.placement):
         return best
     *earlier, nodes = best.phases
-    placement, bound = _packed(yardstick, seconds)
-    *gaps, packed = Yardstick(yardstick.snapshot, placement, yardstick.objectives).objective_gaps(best)
+    placement, bound = _packed(baseline, seconds)
+    *gaps, packed = Baseline(baseline.snapshot, placement, baseline.objectives).objective_gaps(best)
     if any(gap.value != gap.best for gap in gaps):  # for example, packing has cost a preferred topology
-        placement, packed = replace(own, partial=()), yardstick.objective_gaps(best)[-1]
+        placement, packed = replace(own, partial=()), baseline.objective_gaps(best)[-1]
     nodes = replace(nodes, value=packed.value, bound=max(nodes.bound, bound))
     phases = (*earlier, nodes)
     why = left_out(best.weight_proven)
@@ -51,17 +51,17 @@ def with_same_pods(yardstick: Yardstick, best: Solution, seconds: float) -> Solu
     )
 
 
-def _packed(yardstick: Yardstick, seconds: float) -> tuple[Placement, int]:
+def _packed(baseline: Baseline, seconds: float) -> tuple[Placement, int]:
     """Return the policy's pods on the fewest nodes that were found, and a lower bound on those."""
-    repacking = Repacking(yardstick, order_of_submission(yardstick.cluster))
+    repacking = Repacking(baseline, order_of_submission(baseline.cluster))
     cluster, start = repacking.question(repacking.end, {}, kept_weight=1)
     if start is not None:
         with suppress(ProblemTooLarge):
             best = solve(cluster, time_limit=seconds, starts=[start]).accepted()
             placement = repacking.as_whole(best.placement, repacking.end)
-            if not validate(yardstick.snapshot, placement):
+            if not validate(baseline.snapshot, placement):
                 return placement, best.nodes_bound
-    return replace(yardstick.placement, partial=()), 0
+    return replace(baseline.placement, partial=()), 0
 
 
 def _pods(placement: Placement) -> Counter[tuple[str, str]]:

@@ -18,7 +18,7 @@ the second gang. A *refusal* is the kind of regret in which the policy leaves pe
 If we do not know in which order a policy decides, we use the order of submission. This *assumed order* may give a gang
 a turn earlier than it had, so what rests on it is tested by running the policy again without the later gangs.
 
-turns.py records the turns, held_back.py knows the rules, and fitting.py asks the solver what has room. The `Yardstick`
+turns.py records the turns, held_back.py knows the rules, and fitting.py asks the solver what has room. The `Baseline`
 has the policy's placement, and the cluster as the policy had it. An `Allowance` limits the calls of the solver.
 """
 
@@ -34,6 +34,7 @@ from reference.errors import sample
 from reference.placement_metrics import idle_resources
 from solver_placement.answer import Solution
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.fitting import Fitting
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, Rules, cause_of
 from solver_placement.comparison.order_price import OrderPrice, order_price
@@ -43,7 +44,6 @@ from solver_placement.comparison.room import Room
 from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
 from solver_placement.comparison.shrink import with_gangs
 from solver_placement.comparison.turns import DecisionOrder, with_turns
-from solver_placement.comparison.yardstick import Yardstick
 
 HELD_BY_PENDING_GANG: Final = "held_by_pending_gang"
 _MAX_EXPLAINED: Final = 3
@@ -108,18 +108,18 @@ class Losses:
 
 
 class LossSearch:
-    """The losses of the placement of ``yardstick``. The gangs in ``hopeless`` do not fit even alone."""
+    """The losses of the placement of ``baseline``. The gangs in ``hopeless`` do not fit even alone."""
 
     def __init__(
-        self, yardstick: Yardstick, order: DecisionOrder, resource: str | None = None, hopeless: Collection[str] = ()
+        self, baseline: Baseline, order: DecisionOrder, resource: str | None = None, hopeless: Collection[str] = ()
     ) -> None:
-        self._yardstick = yardstick
-        self._order = with_turns(order, yardstick.snapshot, yardstick.placement)
-        self._resource = resource or scarce_resource(yardstick.cluster, yardstick.placement)
-        repacking = Repacking(yardstick, self._order)
+        self._baseline = baseline
+        self._order = with_turns(order, baseline.snapshot, baseline.placement)
+        self._resource = resource or scarce_resource(baseline.cluster, baseline.placement)
+        repacking = Repacking(baseline, self._order)
         self.repacking = repacking
         """The started and pending gangs, and the solver's question for each turn."""
-        self.room = Room(repacking, yardstick.snapshot)
+        self.room = Room(repacking, baseline.snapshot)
         self._fitting = Fitting(repacking, self.room)
         self.rules = Rules(repacking, self._order, self.room)
         self._placeable = [gang for gang in repacking.pending if gang not in hopeless]
@@ -137,7 +137,7 @@ class LossSearch:
         was_passed_over = self.passed_over(policy, packing.gangs, replace(allowance))
         passed_over = tuple(gang for gang, answer in was_passed_over.items() if answer)
         undecided = tuple(gang for gang, answer in was_passed_over.items() if answer is None)
-        price = order_price(self._yardstick, best, self.repacking, self._fitting, replace(allowance))
+        price = order_price(self._baseline, best, self.repacking, self._fitting, replace(allowance))
 
         decisions = dict(self._decisions(passed_over[:_MAX_EXPLAINED], replace(allowance))) if explains else {}
         decisions = {gang: regret for gang, regret in decisions.items() if not self.contradicts_order(regret, policy)}
@@ -215,8 +215,8 @@ class LossSearch:
 
     def with_obstacles(self, regret: Regret, holders: tuple[str, ...]) -> Regret:
         """Add to a refusal what is in the policy's way, but not in the solver's: ``holders``, and shares of GPUs."""
-        placement = self._yardstick.placement
-        return with_cards(with_holders(regret, placement, holders), self._yardstick.cluster, placement)
+        placement = self._baseline.placement
+        return with_cards(with_holders(regret, placement, holders), self._baseline.cluster, placement)
 
     def _fails_without_later_gangs(self, policy: Callable[[Cluster], Placement], gang: str) -> bool:
         """Test an assumed order: run the policy on ``gang`` and the gangs that started before its first turn.
@@ -224,7 +224,7 @@ class LossSearch:
         If it now starts them all, it had only preferred a later gang, and its choice of nodes is not to blame.
         """
         names = {gang, *self.repacking.started[: self.rules.turns(gang)[0].started]}
-        snapshot = self._yardstick.snapshot
+        snapshot = self._baseline.snapshot
         if len(names) > len(self.repacking.started):
             return True  # no gang started later
         part = with_gangs(snapshot, tuple(app for app in snapshot.applications if app.name in names))
@@ -251,7 +251,7 @@ class LossSearch:
             # In the smaller cluster, the gang is the last to be decided.
             others = [name for name in self._order.gangs if name != gang]
             order = DecisionOrder(gangs=(*others, gang), text=self._order.text)
-            regrets = regrets_within(Yardstick(cluster, start, ("admission",)), best, order, allowance)
+            regrets = regrets_within(Baseline(cluster, start, ("admission",)), best, order, allowance)
             for regret in regrets:
                 # Express it in terms of the whole cluster again.
                 position = self._order.gangs.index(regret.gang) + 1
@@ -260,7 +260,7 @@ class LossSearch:
 
     def _held_back(self, gang: str, allowance: Allowance) -> HeldBack | None:
         """Return the rule that keeps a gang out, or None if the nodes had no room for it even without a rule."""
-        rules, pending = self.rules, self._yardstick.placement.pending
+        rules, pending = self.rules, self._baseline.placement.pending
         # A gang that had no turn is judged at the end of the run.
         turns = [turn.without_holders(pending) for turn in rules.turns(gang)] or [self.repacking.end]
         turns = [turn for turn in turns if self.room.has_nodes(gang, turn)]
@@ -298,7 +298,7 @@ class LossSearch:
         """Return the loss of ``gangs``. No more can be lost than is idle, which may improve the solver's ``bound``."""
         value = sum(map(self._needed_by, gangs))
         if bound > value:
-            idle = idle_resources(self._yardstick.cluster, Placement(self._yardstick.placement.assignments, ()))
+            idle = idle_resources(self._baseline.cluster, Placement(self._baseline.placement.assignments, ()))
             if self._resource != PODS:  # a node need not list it
                 bound = min(bound, amount_of(self._resource, idle))
         return PackingLoss(resource=self._resource, value=value, bound=bound, gangs=gangs)

@@ -1,7 +1,7 @@
 """Runs a policy, has its placement validated, and measures its *gap*: how far it is from the solver's bound.
 
 For example, a policy admits the weight 6, and the solver proves that no placement admits more than 8. The gap is 1/4.
-A `Yardstick` is the question to the solver by which one placement is measured.
+A `Baseline` is the question to the solver by which one placement is measured.
 """
 
 # float: seconds only
@@ -15,9 +15,9 @@ from reference.cluster import Cluster, Placement
 from reference.placement_metrics import idle_resources, measure
 from reference.validate import validate
 from solver_placement.answer import Objective, Solution, Unsound, gap
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.results import PolicyResult, busy_nodes
 from solver_placement.comparison.witness import Policy, weight_of
-from solver_placement.comparison.yardstick import Yardstick
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,7 +48,7 @@ def timed_run(cluster: Cluster, policy: Policy) -> TimedRun:
     )
 
 
-def result_of(name: str, run: TimedRun, yardstick: Yardstick, best: Solution) -> PolicyResult:
+def result_of(name: str, run: TimedRun, baseline: Baseline, best: Solution) -> PolicyResult:
     """Return a policy's result with its gaps. Raises Unsound if a valid placement beats the solver's bound."""
     result = PolicyResult(
         name=name,
@@ -62,12 +62,12 @@ def result_of(name: str, run: TimedRun, yardstick: Yardstick, best: Solution) ->
     if run.refusals:
         return replace(result, gap=gap(run.objective.weight, best.bound))
 
-    standing, cluster = yardstick.standing(best), yardstick.cluster
+    standing, cluster = baseline.standing(best), baseline.cluster
     # Objectives are compared in order, one phase each. ``open_phase`` is the first whose value is not the bound. A gap
-    # of 0 there means that the value is beyond the bound. That is a fault of the solver if ``yardstick.start`` is set,
+    # of 0 there means that the value is beyond the bound. That is a fault of the solver if ``baseline.start`` is set,
     # which is the policy's placement as a solution of the solver's question.
     phase = standing.open_phase
-    if yardstick.start and phase and not phase.gap:
+    if baseline.start and phase and not phase.gap:
         what = "weight" if phase.name == "admission" else phase.name
         raise Unsound(
             f"{name} has {what} {phase.value}, which passes validation, but the solver's bound is {phase.bound}"
@@ -79,6 +79,6 @@ def result_of(name: str, run: TimedRun, yardstick: Yardstick, best: Solution) ->
         standing=standing,
         idle=idle_resources(cluster, run.placement),
         optimal_idle=idle_resources(cluster, best.placement),
-        objective_gaps=yardstick.objective_gaps(best),
+        objective_gaps=baseline.objective_gaps(best),
         busy_nodes=(busy_nodes(cluster, run.placement), busy_nodes(cluster, best.placement)),
     )

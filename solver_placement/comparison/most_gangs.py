@@ -16,8 +16,8 @@ from typing import Any
 from reference.cluster import Cluster
 from solver_placement.answer import Objective, Solution, Status, is_left_out, left_out
 from solver_placement.classes.sizes import LARGEST_WEIGHT
+from solver_placement.comparison.baseline import Baseline, decisive
 from solver_placement.comparison.scarce_resource import started_by
-from solver_placement.comparison.yardstick import Yardstick, decisive
 from solver_placement.objectives.amount import counted_resource, weighed_by
 
 
@@ -28,26 +28,26 @@ def breaks_ties_by_gangs(objectives: Sequence[str]) -> bool:
 
 
 def with_most_gangs(
-    yardstick: Yardstick,
-    starts: Sequence[Yardstick],
+    baseline: Baseline,
+    starts: Sequence[Baseline],
     *,
     time_limit: float,
     tie_break_limit: float | None,
     **options: Any,
 ) -> Solution:
-    """Like ``Yardstick.solve``. The amount is solved alone first, because its proof matters most."""
+    """Like ``Baseline.solve``. The amount is solved alone first, because its proof matters most."""
     deadline = time.monotonic() + time_limit
-    amount, *tie_breaks = yardstick.objectives
-    best = Yardstick(yardstick.snapshot, yardstick.placement, (amount,)).solve(starts, time_limit=time_limit, **options)
+    amount, *tie_breaks = baseline.objectives
+    best = Baseline(baseline.snapshot, baseline.placement, (amount,)).solve(starts, time_limit=time_limit, **options)
     if best.refusals or not (tie_breaks or any(map(is_left_out, best.placement.pending.values()))):
         return best
     resource = counted_resource(amount) or ""
-    cluster, objectives = _gangs_after_amount(yardstick.snapshot, amount, resource)
-    known = [Yardstick(cluster, best.placement, objectives), *starts]
+    cluster, objectives = _gangs_after_amount(baseline.snapshot, amount, resource)
+    known = [Baseline(cluster, best.placement, objectives), *starts]
     left = max(deadline - time.monotonic(), 0)
     if tie_break_limit is not None:
         left = min(left, tie_break_limit)
-    found = Yardstick(cluster, yardstick.placement, (*objectives, *tie_breaks)).solve(known, time_limit=left, **options)
+    found = Baseline(cluster, baseline.placement, (*objectives, *tie_breaks)).solve(known, time_limit=left, **options)
     return _as_answer_to(best, found, resource, counts_nodes=bool(tie_breaks))
 
 

@@ -20,11 +20,11 @@ from solver_placement.answer import Solution
 from solver_placement.classes.movers import HARM
 from solver_placement.classes.sizes import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.idle_room import IdleRoom, joint_groups, least_pods, places, required_groups
 from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
 from solver_placement.comparison.turns import Turn, order_of_submission
-from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.disruption import fixed_pods
 from solver_placement.solve import solve
 from solver_placement.supported import supported_features
@@ -95,7 +95,7 @@ def least_harmful_moves(cluster: Cluster, gangs: Sequence[str], allowance: Allow
     """Make room in a cluster whose scheduler has placed all that it can."""
     cluster, _ = reduce_with_caveats(cluster, supported_features(), SOLVER)
     nothing = Placement((), (), {gang.name: "it waits" for gang in cluster.applications})
-    repacking = Repacking(Yardstick(cluster, nothing, ("admission",)), order_of_submission(cluster))
+    repacking = Repacking(Baseline(cluster, nothing, ("admission",)), order_of_submission(cluster))
     resource = scarce_resource(replace(cluster, applications=(repacking.gangs[gangs[0]],)), nothing)
     return plan_moves(repacking, IdleRoom(repacking), repacking.end, gangs, resource, allowance, harm_first=True)
 

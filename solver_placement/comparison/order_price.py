@@ -13,9 +13,9 @@ from dataclasses import dataclass, replace
 from solver_placement.answer import Phase, Solution
 from solver_placement.classes.sizes import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.baseline import Baseline, Standing, decisive
 from solver_placement.comparison.fitting import Fitting
 from solver_placement.comparison.repacking import Repacking
-from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,10 +31,10 @@ class OrderPrice:
 
 
 def order_price(
-    yardstick: Yardstick, best: Solution, repacking: Repacking, fitting: Fitting, allowance: Allowance
+    baseline: Baseline, best: Solution, repacking: Repacking, fitting: Fitting, allowance: Allowance
 ) -> OrderPrice | None:
     """Compare the optimum with the best placement that keeps the policy's gangs. Return None if that is not known."""
-    standing = yardstick.standing(best)
+    standing = baseline.standing(best)
     if not standing.best:
         return None
     no_price = OrderPrice((standing.open_phase or standing.best[0]).name)
@@ -42,9 +42,9 @@ def order_price(
     if not standing.gap or (standing.proven and optimum_keeps_gangs):
         return no_price
     restricted_phases: Iterable[Phase]
-    if all(phase.counts_weight for phase in standing.best) and len(decisive(yardstick.objectives)) == 1:
+    if all(phase.counts_weight for phase in standing.best) and len(decisive(baseline.objectives)) == 1:
         restricted_phases = _best_by_adding_gangs(standing, repacking, fitting, allowance)
-    elif not (restricted_phases := _best_by_solving(yardstick, repacking, allowance)):
+    elif not (restricted_phases := _best_by_solving(baseline, repacking, allowance)):
         return None
     for optimum, restricted in zip(standing.best, restricted_phases, strict=False):
         # Each of the two lies between the value found and its bound.
@@ -87,7 +87,7 @@ def _best_by_adding_gangs(
         yield replace(phase, value=phase.value + gain, bound=phase.value + largest_gain)
 
 
-def _best_by_solving(yardstick: Yardstick, repacking: Repacking, allowance: Allowance) -> tuple[Phase, ...]:
+def _best_by_solving(baseline: Baseline, repacking: Repacking, allowance: Allowance) -> tuple[Phase, ...]:
     """Solve for any objectives, with the policy's gangs required. Return no phases if the solver cannot tell."""
     if not (seconds := allowance.take()):
         return ()
@@ -95,7 +95,7 @@ def _best_by_solving(yardstick: Yardstick, repacking: Repacking, allowance: Allo
     cluster, start = repacking.question(repacking.end, weights, kept_weight=None, keeps_shares=False)
     if start is None:
         return ()
-    restricted = Yardstick(cluster, start, decisive(yardstick.objectives), required=frozenset(start.admitted))
+    restricted = Baseline(cluster, start, decisive(baseline.objectives), required=frozenset(start.admitted))
     try:
         return restricted.solve(time_limit=seconds).accepted().phases
     except ProblemTooLarge:

@@ -11,9 +11,9 @@ from reference.cluster import Cluster, Move, Placement
 from reference.cluster.features import features
 from solver_placement.answer import Solution
 from solver_placement.classes.sizes import ProblemTooLarge
+from solver_placement.comparison.baseline import Baseline, Standing, decisive
 from solver_placement.comparison.optima import Optima
 from solver_placement.comparison.ties import Outcomes, Ties, worst_tie
-from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 from solver_placement.methods.counting import pooled_weight
 from solver_placement.objectives.amount import counted_resource, weighed_by
 from solver_placement.supported import READS
@@ -59,10 +59,10 @@ def under_preference(
     """Measure a valid placement, and the other outcomes of its ties."""
     if (seconds := deadline - time.monotonic()) <= 0:
         return Preference(objectives)
-    yardstick = Yardstick(cluster, placement, objectives)
-    optima = Optima([yardstick], "auto", 0)
+    baseline = Baseline(cluster, placement, objectives)
+    optima = Optima([baseline], "auto", 0)
     try:
-        standing = yardstick.standing(optima.of(yardstick, seconds).accepted())
+        standing = baseline.standing(optima.of(baseline, seconds).accepted())
         ties = worst_tie(cluster, placement, outcomes, objectives, optima, deadline) if outcomes else None
     except ProblemTooLarge:
         return Preference(objectives)
@@ -88,17 +88,17 @@ def helpful_moves(
     if not movable or not (resource or earlier[0] in ("admission", "priority")) or "moves" in objectives:
         return None
     names = (earlier[0], "moves")
-    yardstick = Yardstick(cluster, placement, names)
-    if len(best.placement.admitted) == len(yardstick.cluster.applications):
+    baseline = Baseline(cluster, placement, names)
+    if len(best.placement.admitted) == len(baseline.cluster.applications):
         return None
-    may_gain = _is_below_pooled_bound(yardstick.cluster, best, resource)
+    may_gain = _is_below_pooled_bound(baseline.cluster, best, resource)
     if earlier[0] != "priority" and not may_gain:
         return None
     undecided = Moves(names) if may_gain else None
     if movable > _MAX_MOVABLE_PODS or seconds <= 0:
         return undecided
     try:
-        moved = yardstick.solve(time_limit=seconds).accepted()
+        moved = baseline.solve(time_limit=seconds).accepted()
     except ProblemTooLarge:
         return undecided
     weights = [phase for phase in moved.phases if phase.counts_starts]

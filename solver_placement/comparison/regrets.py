@@ -28,10 +28,10 @@ from reference.validate import validate
 from solver_placement.answer import Solution
 from solver_placement.classes.sizes import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.baseline import Baseline, Standing, decisive
 from solver_placement.comparison.held_back import cause_of
 from solver_placement.comparison.partial_placements import after_decisions, joined, part_of, started_pods
 from solver_placement.comparison.turns import DecisionOrder, order_of_submission
-from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 from solver_placement.objectives.amount import AMOUNT, depend_only_on_admission, without_resource
 
 _SUMS_OVER_GANGS = ("admission", AMOUNT, "priority", "topology", "members")
@@ -116,34 +116,32 @@ def with_cards(regret: Regret, cluster: Cluster, placement: Placement) -> Regret
 
 
 def find_regrets(
-    yardstick: Yardstick, best: Solution, order: DecisionOrder, deadline: float, calls: float = math.inf
+    baseline: Baseline, best: Solution, order: DecisionOrder, deadline: float, calls: float = math.inf
 ) -> Regrets:
     """Explain as much of the gap as the solver proves in so many ``calls`` by the ``deadline``."""
-    phase = yardstick.standing(best).open_phase
+    phase = baseline.standing(best).open_phase
     if phase is None:
         return Regrets()
-    found = tuple(regrets_within(yardstick, best, order, Allowance(deadline, calls)))
+    found = tuple(regrets_within(baseline, best, order, Allowance(deadline, calls)))
     unexplained = abs(phase.bound - phase.value) - sum(regret.cost for regret in found)
     return Regrets(found=found, unexplained=unexplained, order=order.text, best_has_moves=bool(best.placement.moves))
 
 
-def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, deadline: float) -> Iterator[Regret]:
+def each_regret(baseline: Baseline, best: Solution, order: DecisionOrder, deadline: float) -> Iterator[Regret]:
     """Like ``regrets_within``, with any number of calls."""
-    return regrets_within(yardstick, best, order, Allowance(deadline))
+    return regrets_within(baseline, best, order, Allowance(deadline))
 
 
-def regrets_within(
-    yardstick: Yardstick, best: Solution, order: DecisionOrder, allowance: Allowance
-) -> Iterator[Regret]:
+def regrets_within(baseline: Baseline, best: Solution, order: DecisionOrder, allowance: Allowance) -> Iterator[Regret]:
     """Yield the regrets in order of decision, until one cannot be proved.
 
     The search for the first goes on when the calls are used up, unless it is too slow to end by the deadline.
     """
-    standing = yardstick.standing(best)
-    if standing.open_phase is None or yardstick.start is None:
+    standing = baseline.standing(best)
+    if standing.open_phase is None or baseline.start is None:
         return
     phase = standing.open_phase.name
-    objectives = decisive(yardstick.objectives)
+    objectives = decisive(baseline.objectives)
     kinds = without_resource(objectives)
     objective, _, _ = phase.partition(" ")  # a phase's name may go on with its priority or its resource
     if objective not in kinds:
@@ -151,14 +149,14 @@ def regrets_within(
     objectives = objectives[: kinds.index(objective) + 1]
     if not set(without_resource(objectives)) <= set(_SUMS_OVER_GANGS):
         return
-    search = _Bisection(yardstick, yardstick.start, order, objectives, phase, allowance)
+    search = _Bisection(baseline, baseline.start, order, objectives, phase, allowance)
     try:
         # No decision about a gang is to blame for what only a move of running pods gains.
         if best.placement.moves:
             nothing_fixed = search.solve(0)
         else:
             nothing_fixed = _Continuation(fixed=0, loss=_loss(standing, phase), best=best.placement)
-        all_fixed = _Continuation(fixed=len(search.gangs), loss=0, best=yardstick.start)
+        all_fixed = _Continuation(fixed=len(search.gangs), loss=0, best=baseline.start)
         yield from search.between(nothing_fixed, all_fixed)
     except _Undecided, ProblemTooLarge:
         return
@@ -202,17 +200,17 @@ class _Bisection:
 
     def __init__(
         self,
-        yardstick: Yardstick,
+        baseline: Baseline,
         placement: Placement,
         order: DecisionOrder,
         objectives: tuple[str, ...],
         phase: str,
         allowance: Allowance,
     ) -> None:
-        self._cluster = yardstick.cluster
-        self._required = yardstick.required
+        self._cluster = baseline.cluster
+        self._required = baseline.required
         self._placement = placement
-        self._evictions = yardstick.placement.evictions
+        self._evictions = baseline.placement.evictions
         self._objectives = objectives
         self._phase = phase
         self._allowance = allowance
@@ -303,9 +301,9 @@ class _Bisection:
         cluster = after_decisions(self._cluster, decided)
         if validate(cluster, own):
             raise _Undecided
-        yardstick = Yardstick(cluster, own, self._objectives, required=(self._required & others).union(admitting))
-        best = yardstick.solve(time_limit=seconds).accepted()
+        baseline = Baseline(cluster, own, self._objectives, required=(self._required & others).union(admitting))
+        best = baseline.solve(time_limit=seconds).accepted()
         # Bound pods do not enforce their own affinity and spread, which the later gangs must keep too.
         if validate(self._cluster, joined(decided, best.placement)):
             raise _Undecided
-        return _Continuation(fixed, loss=_loss(yardstick.standing(best), self._phase), best=best.placement)
+        return _Continuation(fixed, loss=_loss(baseline.standing(best), self._phase), best=best.placement)

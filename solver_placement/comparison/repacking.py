@@ -26,20 +26,20 @@ from reference.validate.evictions import after_evictions
 from reference.validate.flavors import with_flavor_labels
 from solver_placement.answer import left_out
 from solver_placement.classes.options import groups_below
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.turns import DecisionOrder, Turn, cells_by_gang
-from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.reservations import with_reservations
 
 
 class Repacking:
     """A valid placement, as the gangs that it has ``started`` in order and those that it leaves ``pending``."""
 
-    def __init__(self, yardstick: Yardstick, order: DecisionOrder) -> None:
-        self._snapshot = yardstick.snapshot
-        placement = yardstick.placement
+    def __init__(self, baseline: Baseline, order: DecisionOrder) -> None:
+        self._snapshot = baseline.snapshot
+        placement = baseline.placement
         self.placement = placement
         # Kueue charges a reservation only to a gang that the cluster lists, and a question leaves gangs out.
-        self.cluster = replace(yardstick.cluster, statuses=tuple(yardstick.cluster.gangs().values()))
+        self.cluster = replace(baseline.cluster, statuses=tuple(baseline.cluster.gangs().values()))
         self.within_shares = _within_shares(self.cluster, placement, order.unused_shares)
         """That cluster, with each queue limited to its fair share."""
         self.gangs = {gang.name: gang for gang in self.cluster.applications}

@@ -14,6 +14,7 @@ from fractions import Fraction
 from reference.cluster import NOTHING, Cluster, Placement, Resources
 from reference.placement_metrics import PlacementMetrics
 from solver_placement.answer import Objective, Solution
+from solver_placement.comparison.baseline import ObjectiveGap, Standing
 from solver_placement.comparison.idle_room import Deficit
 from solver_placement.comparison.lazy_fields import lazy_fields
 from solver_placement.comparison.losses import Losses
@@ -26,7 +27,6 @@ from solver_placement.comparison.scarce_resource import amount_of, needed_by
 from solver_placement.comparison.stranding import Stranding
 from solver_placement.comparison.ties import Ties
 from solver_placement.comparison.witness import Witness
-from solver_placement.comparison.yardstick import ObjectiveGap, Standing
 
 
 @dataclass(frozen=True, slots=True)

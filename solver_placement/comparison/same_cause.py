@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterable
 
 from reference.cluster import Cluster, Placement, Reason, ReasonCode
 from solver_placement.answer import Solution
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.held_back import NO_ROOM, cause_of
 from solver_placement.comparison.losses import Losses
 from solver_placement.comparison.regrets import Regrets, each_regret
 from solver_placement.comparison.shrink import with_gangs
 from solver_placement.comparison.turns import DecisionOrder
 from solver_placement.comparison.witness import Search
-from solver_placement.comparison.yardstick import Yardstick
 
 
 def keep_packing_cause(search: Search, cluster: Cluster, placement: Placement, losses: Losses) -> Cluster:
@@ -44,12 +44,12 @@ def keep_cause(
     is_refusal = largest is not None and largest.gang in placement.pending
     causes = _causes(placement, [largest.gang] if largest and is_refusal else best.placement.admitted)
 
-    def has_same_cause(part: Cluster, yardstick: Yardstick, solution: Solution) -> bool:
-        if not _causes(yardstick.placement, solution.placement.admitted) <= causes:
+    def has_same_cause(part: Cluster, baseline: Baseline, solution: Solution) -> bool:
+        if not _causes(baseline.placement, solution.placement.admitted) <= causes:
             return False
         if largest is None:
             return True
-        found = each_regret(yardstick, solution, order(part), search.deadline)
+        found = each_regret(baseline, solution, order(part), search.deadline)
         return any(regret.kind is largest.kind for regret in found)
 
     search.has_same_cause = has_same_cause

@@ -20,6 +20,7 @@ from reference.cluster import Placement
 from reference.placement_metrics import measure
 from solver_placement.answer import Solution, is_left_out
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.baseline import Baseline, decisive
 from solver_placement.comparison.fewest_nodes import with_same_pods
 from solver_placement.comparison.lazy_fields import Later, replace_lazily
 from solver_placement.comparison.losses import LossSearch
@@ -36,7 +37,6 @@ from solver_placement.comparison.settings import MANY_NODES, Contender, Studies
 from solver_placement.comparison.stranding import StrandingSearch
 from solver_placement.comparison.ties import worst_tie
 from solver_placement.comparison.witness import Policy
-from solver_placement.comparison.yardstick import Yardstick, decisive
 
 _STUDY_SHARE = 4
 """Ties, preferences, moves and regrets each get at most this part of the time that is left."""
@@ -48,7 +48,7 @@ class Subject:
 
     policy: Policy
     contender: Contender
-    yardstick: Yardstick
+    baseline: Baseline
     """The question to the solver that its placement is measured by."""
     best: Solution
     """The answer to that question."""
@@ -62,8 +62,8 @@ def share_of(deadline: float) -> float:
 
 def with_same_pods_optimum(result: PolicyResult, subject: Subject, studies: Studies, deadline: float) -> PolicyResult:
     """Make the policy's number of nodes comparable with that of the optimum, which may run other pods."""
-    yardstick, best = subject.yardstick, subject.best
-    counts_gangs = studies.most_gangs and breaks_ties_by_gangs(yardstick.objectives)
+    baseline, best = subject.baseline, subject.best
+    counts_gangs = studies.most_gangs and breaks_ties_by_gangs(baseline.objectives)
     if counts_gangs and len(best.placement.admitted) > result.admitted_gangs:
         # The optimum's nodes hold more gangs, so their number is no bound for the policy.
         gaps = (replace(own, gap=None) if own.name == "nodes" else own for own in result.objective_gaps)
@@ -71,15 +71,15 @@ def with_same_pods_optimum(result: PolicyResult, subject: Subject, studies: Stud
     seconds = max(deadline - time.monotonic(), 0.0)
     if studies.tie_break_limit is not None:
         seconds = min(seconds, studies.tie_break_limit)
-    solution = with_same_pods(yardstick, best, seconds)
+    solution = with_same_pods(baseline, best, seconds)
     if solution is best:
         return result
-    cluster = yardstick.cluster
+    cluster = baseline.cluster
     same_pods = SamePodsOptimum(
         solution=solution,
         metrics=measure(cluster, solution.placement),
-        objective_gaps=yardstick.objective_gaps(solution),
-        busy_nodes=(busy_nodes(cluster, yardstick.placement), busy_nodes(cluster, solution.placement)),
+        objective_gaps=baseline.objective_gaps(solution),
+        busy_nodes=(busy_nodes(cluster, baseline.placement), busy_nodes(cluster, solution.placement)),
     )
     return replace(result, same_pods=same_pods)
 
@@ -89,10 +89,10 @@ def with_losses(result: PolicyResult, subject: Subject, studies: Studies, allowa
     has_regrets = studies.regrets and result.gap
     if not (studies.losses or has_regrets):
         return result
-    contender, yardstick = subject.contender, subject.yardstick
+    contender, baseline = subject.contender, subject.baseline
     order = contender.order(contender.cluster)
     hopeless = _hopeless_gangs(subject)
-    search = LossSearch(yardstick, order, studies.resource, hopeless)
+    search = LossSearch(baseline, order, studies.resource, hopeless)
 
     losses = None
     if studies.losses:
@@ -114,11 +114,11 @@ def with_losses(result: PolicyResult, subject: Subject, studies: Studies, allowa
     seconds = share_of(allowance.deadline) - time.monotonic()
 
     def seek_regrets() -> Regrets:
-        regrets = find_regrets(yardstick, subject.best, order, time.monotonic() + seconds, allowance.calls)
+        regrets = find_regrets(baseline, subject.best, order, time.monotonic() + seconds, allowance.calls)
         return _with_obstacles(regrets, search, subject.policy, result.placement)
 
     # On few nodes, the witness may use all the time that is left, so the regrets must have had theirs.
-    if studies.defers_witness and len(yardstick.cluster.nodes) > MANY_NODES:
+    if studies.defers_witness and len(baseline.cluster.nodes) > MANY_NODES:
         seek_once = cache(interruptible("the search for regrets")(seek_regrets))
         return replace_lazily(result, losses=losses, regrets=Later(seek_once))
     return replace(result, losses=losses, regrets=seek_regrets())
@@ -127,7 +127,7 @@ def with_losses(result: PolicyResult, subject: Subject, studies: Studies, allowa
 def _hopeless_gangs(subject: Subject) -> dict[str, str]:
     """Return the gangs that no placement admits, each with the solver's reason."""
     causes = subject.best.placement.pending
-    names = [gang.name for gang in subject.yardstick.cluster.applications if gang.weight > 0]
+    names = [gang.name for gang in subject.baseline.cluster.applications if gang.weight > 0]
     return {name: causes[name] for name in names if name in causes and not is_left_out(causes[name])}
 
 
@@ -146,7 +146,7 @@ def with_ties(
     result: PolicyResult, subject: Subject, optima: Optima, studies: Studies, deadline: float
 ) -> PolicyResult:
     """Add the ties, and the preferences, which are judged on those outcomes of the ties that have no gap."""
-    cluster, objectives = subject.contender.cluster, subject.yardstick.objectives
+    cluster, objectives = subject.contender.cluster, subject.baseline.objectives
     placement = result.placement
     # Most of a slow run may come before its first tie, where it cannot be interrupted.
     outcomes = subject.contender.outcomes(placement, min(share_of(deadline), deadline - result.seconds))

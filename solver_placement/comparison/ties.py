@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 
 from reference.cluster import Cluster, Placement
 from reference.validate import validate
+from solver_placement.comparison.baseline import Baseline, Standing, decisive
 from solver_placement.comparison.optima import Optima
-from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,19 +39,19 @@ def worst_tie(
     cluster: Cluster, usual: Placement, outcomes: Outcomes, objectives: Sequence[str], optima: Optima, deadline: float
 ) -> Ties:
     """Measure each outcome against its optimum. An outcome with other victims needs a solution of its own."""
-    yardstick = Yardstick(cluster, usual, objectives)
-    worst = yardstick.standing(optima.of(yardstick, 0))
+    baseline = Baseline(cluster, usual, objectives)
+    worst = baseline.standing(optima.of(baseline, 0))
     worst_placement = usual
     is_complete = outcomes.is_complete
     not_short = []
     for placement in outcomes.placements:
-        yardstick = Yardstick(cluster, placement, decisive(objectives))  # a final `nodes` is no part of the gap
+        baseline = Baseline(cluster, placement, decisive(objectives))  # a final `nodes` is no part of the gap
         left = deadline - time.monotonic()
-        if validate(cluster, placement) or (left <= 0 and optima.known(yardstick) is None):
+        if validate(cluster, placement) or (left <= 0 and optima.known(baseline) is None):
             is_complete = False
             not_short.append(placement)
             continue
-        standing = yardstick.standing(optima.of(yardstick, left))
+        standing = baseline.standing(optima.of(baseline, left))
         if not standing.falls_short:
             not_short.append(placement)
         if standing.gap > worst.gap and standing.falls_short:

@@ -21,8 +21,8 @@ from reference.errors import sample
 from reference.manifests.quantity import base_name
 from reference.validate import validate
 from solver_placement.answer import Phase, Solution
+from solver_placement.comparison.baseline import Baseline, decisive
 from solver_placement.comparison.shrink import on_nodes, passes, with_gangs, without_idle_queues
-from solver_placement.comparison.yardstick import Yardstick, decisive
 from solver_placement.objectives.amount import depend_only_on_admission
 from solver_placement.objectives.names import DEFAULT
 
@@ -93,7 +93,7 @@ class Search:
     deadline: float = field(init=False)
     all_must_fit: bool = field(default=False, kw_only=True)
     """Whether the optimum must admit every gang, as it does in the input."""
-    has_same_cause: Callable[[Cluster, Yardstick, Solution], bool] | None = field(default=None, kw_only=True)
+    has_same_cause: Callable[[Cluster, Baseline, Solution], bool] | None = field(default=None, kw_only=True)
 
     def __post_init__(self) -> None:
         self.deadline = time.monotonic() + self.seconds
@@ -121,21 +121,21 @@ class Search:
         admits_all = len(placement.admitted) == len(cluster.applications)
         if (admits_all and depend_only_on_admission(names, cluster)) or validate(cluster, placement):
             return False
-        yardstick = Yardstick(cluster, placement, names)
-        best = yardstick.solve(time_limit=min(self.patience, self.left()), seed=self.seed).accepted()
-        standing = yardstick.standing(best)
+        baseline = Baseline(cluster, placement, names)
+        best = baseline.solve(time_limit=min(self.patience, self.left()), seed=self.seed).accepted()
+        standing = baseline.standing(best)
         if not (standing.proven and standing.falls_short):
             return False
         if self.all_must_fit and len(best.placement.admitted) < len(cluster.applications):
             return False
-        return self.has_same_cause is None or self.has_same_cause(cluster, yardstick, best)
+        return self.has_same_cause is None or self.has_same_cause(cluster, baseline, best)
 
     def without_overload(self, cluster: Cluster) -> Cluster:
         """Keep only gangs that fit together, if all must."""
         if not (self.all_must_fit and cluster.applications):
             return cluster
-        yardstick = Yardstick(cluster, Placement((), ()), DEFAULT[:1])
-        best = yardstick.solve(time_limit=min(self.patience, self.left()), seed=self.seed)
+        baseline = Baseline(cluster, Placement((), ()), DEFAULT[:1])
+        best = baseline.solve(time_limit=min(self.patience, self.left()), seed=self.seed)
         return with_gangs(cluster, tuple(app for app in cluster.applications if app.name in best.placement.admitted))
 
 
@@ -156,9 +156,9 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
         return None
     smallest, minimal = _shrink(start, search)
     placement = search.policy(smallest)
-    yardstick = Yardstick(smallest, placement, search.objectives)
-    solution = yardstick.solve(time_limit=search.patience, seed=search.seed).accepted()
-    weight, phase = weight_of(smallest, placement), yardstick.standing(solution).open_phase
+    baseline = Baseline(smallest, placement, search.objectives)
+    solution = baseline.solve(time_limit=search.patience, seed=search.seed).accepted()
+    weight, phase = weight_of(smallest, placement), baseline.standing(solution).open_phase
     return Witness(search.name, smallest, placement, weight, solution, minimal, search.tried, phase)
 
 

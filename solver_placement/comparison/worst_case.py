@@ -23,10 +23,10 @@ from reference.cluster.node import DEVICE
 from reference.errors import InputError, series
 from reference.validate import validate
 from solver_placement.answer import Unsound
+from solver_placement.comparison.baseline import Baseline, with_guarantees
 from solver_placement.comparison.planted import Planted, Planter, Workload
 from solver_placement.comparison.scarce_resource import needed_by
 from solver_placement.comparison.witness import Policy
-from solver_placement.comparison.yardstick import Yardstick, with_guarantees
 
 _SAMPLES: Final = 200
 """The random workloads behind the mean. They get at most a fifth of the steps and of the time."""
@@ -122,7 +122,7 @@ def _with_shapes(cluster: Cluster, policy: Policy) -> Cluster:
     def is_accepted(shape: Application) -> bool:
         """A gang that its queue refuses stays out of the optimum too."""
         alone = replace(idle, applications=(shape,))
-        return bool(Yardstick(alone, policy(alone), ()).cluster.applications)
+        return bool(Baseline(alone, policy(alone), ()).cluster.applications)
 
     return replace(idle, applications=tuple(filter(is_accepted, shapes.values())))
 

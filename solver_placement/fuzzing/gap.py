@@ -12,8 +12,8 @@ from reference.cluster import Cluster
 from reference.cluster.features import RULES, Feature, features
 from solver_placement.answer import Solution, Unsound
 from solver_placement.classes.sizes import ProblemTooLarge
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.witness import Witness, weight_of
-from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.fuzzing.minimise import minimise
 from solver_placement.fuzzing.trial import Subject, Trial
 from solver_placement.supported import SUPPORTED_FEATURES
@@ -79,12 +79,12 @@ def _gap(trial: Trial) -> tuple[Fraction, Solution | None] | None:
     assert trial.placement is not None
     if len(trial.placement.admitted) == len(trial.cluster.applications):
         return Fraction(0), None
-    yardstick = Yardstick(trial.cluster, trial.placement, ("admission",))
+    baseline = Baseline(trial.cluster, trial.placement, ("admission",))
     try:
-        best = yardstick.solve(time_limit=_SOLVER_SECONDS, workers=1).accepted()
+        best = baseline.solve(time_limit=_SOLVER_SECONDS, workers=1).accepted()
     except ProblemTooLarge:
         return None
-    standing, weight = yardstick.standing(best), weight_of(trial.cluster, trial.placement)
-    if yardstick.start and weight > best.bound:
+    standing, weight = baseline.standing(best), weight_of(trial.cluster, trial.placement)
+    if baseline.start and weight > best.bound:
         raise Unsound(f"a valid placement has the weight {weight}, but the solver's bound is {best.bound}")
     return (standing.gap if standing.falls_short else Fraction(0), best) if standing.proven else None

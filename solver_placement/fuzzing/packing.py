@@ -26,10 +26,10 @@ from reference.cluster.node import DEVICE
 from reference.framework import PolicyRun
 from solver_placement.classes.sizes import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.losses import LossSearch, PackingLoss
 from solver_placement.comparison.shrink import passes, with_gangs
 from solver_placement.comparison.turns import DecisionOrder
-from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.fuzzing.minimise import minimise
 from solver_placement.fuzzing.trial import Subject, Trial
 
@@ -122,7 +122,7 @@ class PackingSearch:
         if not placement.pending:
             return _Measured()
         order = self.order_of(trial.run)
-        search = LossSearch(Yardstick(trial.cluster, placement, ("admission",)), order)
+        search = LossSearch(Baseline(trial.cluster, placement, ("admission",)), order)
         allowance = Allowance(time.monotonic() + _SOLVER_SECONDS)
         try:
             loss, repacked = search.packing_loss(allowance)

@@ -19,7 +19,7 @@ INTO: Final = "\0>"
 """The word that redirects a command's output."""
 
 
-class Phase(enum.IntEnum):
+class ApplyPhase(enum.IntEnum):
     """The order of the steps of a fix.
 
     The scheduler's new rules are in force before any room is added, or gangs would take it under the old ones. All
@@ -50,15 +50,15 @@ class Attachment:
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class ApplyStep:
     """A command, or without ``words`` something to do by hand."""
 
-    phase: Phase
+    phase: ApplyPhase
     words: tuple[str, ...] = ()
     attachment: Attachment | None = None
     by_hand: str = ""
 
-    def in_context(self, context: str) -> Step:
+    def in_context(self, context: str) -> ApplyStep:
         """Return the step for this context of kubectl."""
         if self.words[:1] != ("kubectl",):
             return self
@@ -70,33 +70,37 @@ class Step:
         return " ".join(">" if word == INTO else shlex.quote(word.replace(FILE, file)) for word in self.words)
 
 
-def kubectl(phase: Phase, *words: str, attachment: Attachment | None = None) -> Step:
+def kubectl(phase: ApplyPhase, *words: str, attachment: Attachment | None = None) -> ApplyStep:
     """Return a step that runs kubectl."""
-    return Step(phase, ("kubectl", *words), attachment)
+    return ApplyStep(phase, ("kubectl", *words), attachment)
 
 
-def create(phase: Phase, manifest: dict[str, Any]) -> Step:
+def create(phase: ApplyPhase, manifest: dict[str, Any]) -> ApplyStep:
     """Return the step that creates an object."""
     return kubectl(phase, "create", "-f", FILE, attachment=Attachment(".manifest", as_yaml(manifest)))
 
 
-def merge(phase: Phase, obj: Object, patch: dict[str, Any]) -> Step:
+def merge(phase: ApplyPhase, obj: Object, patch: dict[str, Any]) -> ApplyStep:
     """Return the step that applies a short merge patch."""
     return kubectl(phase, "patch", *target(obj), "--type=merge", f"--patch={as_json(patch)}")
 
 
-def restart(deployment: str, namespace: str) -> tuple[Step, ...]:
+def restart(deployment: str, namespace: str) -> tuple[ApplyStep, ...]:
     """Return the steps that make a program read its configuration."""
     words = (f"deployment/{deployment}", f"--namespace={namespace}")
-    return tuple(kubectl(Phase.RESTART, "rollout", verb, *words) for verb in ("restart", "status"))
+    return tuple(kubectl(ApplyPhase.RESTART, "rollout", verb, *words) for verb in ("restart", "status"))
 
 
-def retries(objects: Iterable[Object], about: str) -> list[Step]:
+def retries(objects: Iterable[Object], about: str) -> list[ApplyStep]:
     """Return the steps that make controllers look at their objects again. ``about`` makes the annotation new."""
     mark = f"gangproof-retry={hashlib.sha256(about.encode()).hexdigest()[:8]}"
-    steps = [kubectl(Phase.RELOAD, "annotate", *target(each), "--overwrite", mark) for each in objects]
+    steps = [kubectl(ApplyPhase.RELOAD, "annotate", *target(each), "--overwrite", mark) for each in objects]
     # The change must have reached the controller's cache, and its reaction takes a moment too.
-    return [Step(Phase.RELOAD, ("sleep", "2")), *steps, Step(Phase.RELOAD, ("sleep", "3"))] if steps else []
+    return (
+        [ApplyStep(ApplyPhase.RELOAD, ("sleep", "2")), *steps, ApplyStep(ApplyPhase.RELOAD, ("sleep", "3"))]
+        if steps
+        else []
+    )
 
 
 def target(obj: Object) -> tuple[str, ...]:

@@ -8,7 +8,7 @@ from typing import Final
 
 from gangproof.analysis.editing.edits import Edit, assign, delete, remove
 from gangproof.analysis.editing.source import Source
-from gangproof.analysis.editing.steps import Phase, Step, kubectl, target
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep, kubectl, target
 from reference.errors import sample
 from reference.manifests import PlaceOf
 from reference.manifests.core.objects import Object, is_stored
@@ -71,13 +71,13 @@ class Work:
         """Return the pod templates of the owners."""
         return [template for owner in self.owners for template in _templates(owner)]
 
-    def deletion(self, objects: Iterable[Object]) -> list[Step]:
+    def deletion(self, objects: Iterable[Object]) -> list[ApplyStep]:
         """Return the commands that delete some of its objects. Kueue keeps a pod group until its Workload is gone."""
         commands = [("delete", *target(each), "--cascade=foreground") for each in objects]
         group = self.group
         if group and group.group == _KUEUE and any(each.kind == "Pod" for each in self.owners):
             commands = [(*each, "--ignore-not-found") for each in (("delete", *target(group)), *commands)]
-        return [kubectl(Phase.STOP, *each) for each in commands]
+        return [kubectl(ApplyPhase.STOP, *each) for each in commands]
 
     def deleted(self) -> list[Edit]:
         """Return the effects of deleting the owners."""
@@ -126,7 +126,7 @@ class Work:
 def work_of(source: Source, gang: str) -> Work:
     """Find the objects of a gang."""
     pods = tuple(source.collection.derived.members.get(gang, ()))
-    place = source.collection.notices.source(PlaceOf.GANG, gang)
+    place = source.collection.diagnostics.source(PlaceOf.GANG, gang)
     defining = source.object_at(place) if place else None
     group = defining if defining and defining.kind in _GROUP_KINDS else None
     owners: dict[int, Object] = {}

@@ -28,7 +28,7 @@ from gangproof.analysis.holders import MAX_HOLDERS, Holders
 from gangproof.analysis.losses import lost_work
 from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.one_order import failing_starts
-from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
+from gangproof.analysis.outlook_results import Diagnosis, Outlook, OutlookAnswer, Prospects
 from gangproof.analysis.outlooks.examination import Examination, examine
 from gangproof.analysis.outlooks.in_the_model import ModelOutlooks
 from gangproof.analysis.outlooks.present import MAY_BE_OVERTAKEN, Present
@@ -75,7 +75,7 @@ class Outlooks:
         in_the_model = ModelOutlooks(analysis, present, found, self._budget)
         qualification = Qualification(analysis, present, self._support, self._pools, self._budget)
 
-        def answer_for(name: str) -> Answer:
+        def answer_for(name: str) -> OutlookAnswer:
             return self._answer(name, in_the_model, qualification, is_waiting=name in waiting)
 
         owners = analysis.cluster.owners()
@@ -99,12 +99,12 @@ class Outlooks:
 
     def without_outlook(self, name: str) -> Diagnosis:
         """Diagnose a gang that does not start now, without the search for whether it starts later."""
-        return self._with_status(self._diagnosis(name, self._present.cause(name), Answer(Outlook.UNKNOWN, "")))
+        return self._with_status(self._diagnosis(name, self._present.cause(name), OutlookAnswer(Outlook.UNKNOWN, "")))
 
     # One gang
 
     def _why_pending(
-        self, name: str, found: Examination, answer_for: Callable[[str], Answer], *, is_likely_starter: bool
+        self, name: str, found: Examination, answer_for: Callable[[str], OutlookAnswer], *, is_likely_starter: bool
     ) -> Diagnosis | None:
         """Return the diagnosis for the first of the three tests that a gang fails, or None if it is admitted."""
         if not is_likely_starter:
@@ -127,22 +127,22 @@ class Outlooks:
 
     def _answer(
         self, name: str, in_the_model: ModelOutlooks, qualification: Qualification, *, is_waiting: bool
-    ) -> Answer:
+    ) -> OutlookAnswer:
         """Answer "will waiting help?". A gang that has not reached the scheduler needs no search."""
         cause, hold, gang = self._present.cause(name), self._present.holds.get(name), self._present.as_read[name]
         if cause.code is ReasonCode.UNSUPPORTED:
-            return Answer(Outlook.UNKNOWN, "Unknown: gangproof does not model this gang.")
+            return OutlookAnswer(Outlook.UNKNOWN, "Unknown: gangproof does not model this gang.")
         if hold is not None and MAY_EXIST in hold.details:
-            return Answer(Outlook.UNKNOWN, advice.unless_it_exists(hold))
+            return OutlookAnswer(Outlook.UNKNOWN, advice.unless_it_exists(hold))
         has_pods_to_come = gang.uncreated and not is_held(gang)
         if hold is not None and not has_pods_to_come and (is_permanent(hold) or not is_waiting):
-            return Answer(Outlook.EXTERNAL, advice.next_step(hold))
+            return OutlookAnswer(Outlook.EXTERNAL, advice.next_step(hold))
         try:
             return qualification.qualified(name, in_the_model.answer(name, cause, is_waiting=is_waiting), cause)
         except Exhausted as error:
-            return Answer(Outlook.UNKNOWN, f"Unknown: {error}.")
+            return OutlookAnswer(Outlook.UNKNOWN, f"Unknown: {error}.")
 
-    def _pending_in_model(self, name: str, answer: Answer, *, is_likely_starter: bool) -> Diagnosis:
+    def _pending_in_model(self, name: str, answer: OutlookAnswer, *, is_likely_starter: bool) -> Diagnosis:
         """Diagnose a gang that fails the first or the second test."""
         if answer.outlook is Outlook.UNKNOWN and self._present.may_need_more(name):
             return self._diagnosis(name, self._partial_start(name), answer)
@@ -159,10 +159,12 @@ class Outlooks:
             return None
         # If the only doubt is an admission policy, we can name the condition under which it starts.
         if only_placeholders or start_status(self._support_without_policies, name).is_open:
-            answer = Answer(Outlook.UNKNOWN, "Unknown. It starts now in our model, but the real cluster may differ.")
+            answer = OutlookAnswer(
+                Outlook.UNKNOWN, "Unknown. It starts now in our model, but the real cluster may differ."
+            )
         else:
             provided = admission_conditions(self._support.blocking(name, at_once=True))
-            answer = Answer(Outlook.UNKNOWN, "It starts now.", provided=provided)
+            answer = OutlookAnswer(Outlook.UNKNOWN, "It starts now.", provided=provided)
         return self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer)
 
     @cached_property
@@ -202,7 +204,7 @@ class Outlooks:
             status = start_status(self._support, name, diagnosis.reason, race=race, is_alone=is_alone)
         return diagnosis.with_status(status)
 
-    def _diagnosis(self, name: str, reason: Reason, answer: Answer) -> Diagnosis:
+    def _diagnosis(self, name: str, reason: Reason, answer: OutlookAnswer) -> Diagnosis:
         gang = self._present.as_read[name]
         largest_holders = self._holders.of(self._present.state.gangs.get(name, gang), reason)[:MAX_HOLDERS]
         if answer.outlook in (Outlook.NEVER, Outlook.STUCK):
@@ -231,7 +233,7 @@ class Outlooks:
             is_probable=answer.is_probable,
         )
 
-    def _conditions(self, name: str, answer: Answer) -> tuple[Condition, ...]:
+    def _conditions(self, name: str, answer: OutlookAnswer) -> tuple[Condition, ...]:
         """In the model, running work ends before any timeout. So each proof of a start assumes that."""
         if not (answer.outlook is Outlook.WAIT or answer.provided):
             return ()
@@ -272,7 +274,7 @@ class Outlooks:
     def _caveats(self, admitted: set[str]) -> tuple[Caveat, ...]:
         """Return the caveats of the analysis, and those about work that the present cycles end for good."""
         analysis, state = self._analysis, self._present.state
-        lost = lost_work(self._model, (state, *analysis.opening.ends)) if self._model.may_evict else ()
+        lost = lost_work(self._model, (state, *analysis.first_idle.ends)) if self._model.may_evict else ()
         doomed = []
         for name in sorted(admitted - state.gangs.keys()):
             text = f"{name} starts, but is evicted soon after, and its controller then gives it up"

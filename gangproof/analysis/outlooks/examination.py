@@ -2,7 +2,7 @@
 
 There are two questions. A gang that starts at once in the likeliest run may not do so in another: if two new gangs each
 need the whole quota, the scheduler may see either first. Such a gang is racing. The runs up to the first end of any
-work, called the opening, decide that. For the racing gangs and those that do not start now, the question is whether
+work decide that (see first_idle.py). For the racing gangs and those that do not start now, the question is whether
 they start in every run. A proof answers it if one applies, and otherwise a search.
 
 The searches keep their own findings, in ``Analysis.starts``.
@@ -27,8 +27,8 @@ from reference.dynamics import State
 
 CONDITIONAL_CAVEATS: Final = (CaveatCode.LEAKED_GROUP, *POLICY_CODES)
 """A start that only these caveats put in doubt is proved under a condition."""
-_OPENING_SHARE: Final = 0.5
-"""The most of the time for the opening. The proofs that follow decide most gangs even if that search fails."""
+_FIRST_IDLE_SHARE: Final = 0.5
+"""The most of the time for the first idle states. The later proofs decide most gangs even if that search fails."""
 
 
 @dataclass(slots=True)
@@ -80,14 +80,14 @@ def _find_races(
     racing = {name for name in at_once if _has_later_stage(analysis, present, name) or present.may_need_more(name)}
     contended = [name for name in at_once if not analysis.contention.is_uncontended(name)]
     if contended:
-        if not _knows_every_opening(analysis, budget):
+        if not _knows_every_first_idle_state(analysis, budget):
             racing.update(contended)
-        found.overtaken = analysis.opening.overtaken(contended)
-    for state in (present.state, *analysis.opening.ends):
+        found.overtaken = analysis.first_idle.overtaken(contended)
+    for state in (present.state, *analysis.first_idle.ends):
         # A gang that starts and is evicted again may be in a loop.
         racing.update(name for name in contended if name in state.gangs and state.gangs[name].losses)
     racing.update(analysis.victim_races.keys() & contended)
-    found.racing = racing | analysis.opening.delayed(contended) | found.overtaken.keys()
+    found.racing = racing | analysis.first_idle.delayed(contended) | found.overtaken.keys()
 
 
 def _has_later_stage(analysis: Analysis, present: Present, name: str) -> bool:
@@ -95,9 +95,9 @@ def _has_later_stage(analysis: Analysis, present: Present, name: str) -> bool:
     return gang is not None and bool(gang.uncreated) and analysis.model.workloads[gang.workload].has_stages
 
 
-def _knows_every_opening(analysis: Analysis, budget: Budget) -> bool:
+def _knows_every_first_idle_state(analysis: Analysis, budget: Budget) -> bool:
     try:
-        return analysis.opening.is_complete(budget.with_time(_OPENING_SHARE))
+        return analysis.first_idle.is_complete(budget.with_time(_FIRST_IDLE_SHARE))
     except Exhausted:
         budget.check()
         return False

@@ -20,7 +20,7 @@ from dataclasses import replace
 from gangproof.analysis import advice, growth
 from gangproof.analysis.blockers import Blockers
 from gangproof.analysis.deadlocks import holders
-from gangproof.analysis.outlook_results import Answer, Outlook
+from gangproof.analysis.outlook_results import Outlook, OutlookAnswer
 from gangproof.analysis.outlooks.examination import Examination
 from gangproof.analysis.outlooks.present import Present
 from gangproof.analysis.slots import occupants, room
@@ -46,7 +46,7 @@ class ModelOutlooks:
         self._budget = budget
         self._blockers = Blockers(analysis, budget)
 
-    def answer(self, name: str, cause: Reason, *, is_waiting: bool) -> Answer:
+    def answer(self, name: str, cause: Reason, *, is_waiting: bool) -> OutlookAnswer:
         """Return the outlook of a gang. It ``is_waiting`` if it had not started in the snapshot."""
         state = self._present.state
         if name in state.looping and not is_waiting:
@@ -56,7 +56,7 @@ class ModelOutlooks:
             if answer.outlook is not Outlook.WAIT or not self._wants_more(name):
                 return answer
         if self._present.is_given_up(name):
-            return Answer(Outlook.NEVER, "No. Its controller gives it up, so it must be submitted again.")
+            return OutlookAnswer(Outlook.NEVER, "No. Its controller gives it up, so it must be submitted again.")
         return growth.grows(self._analysis, name, cause, self._budget)
 
     def _wants_more(self, name: str) -> bool:
@@ -66,7 +66,7 @@ class ModelOutlooks:
         is_short = state.has_started(name) and not self._present.starts_now(name)
         return is_short and (has_lost_pods or name not in self._found.overtaken)
 
-    def _whether_it_starts(self, name: str, cause: Reason) -> Answer:
+    def _whether_it_starts(self, name: str, cause: Reason) -> OutlookAnswer:
         found = self._found
         if name in found.proved and not self._present.timers:
             return self._waiting_helps(name, cause, None)
@@ -79,11 +79,11 @@ class ModelOutlooks:
                 text = "That depends on the order in which the victims stop."
             else:
                 text = advice.depends_on_order(good, bad.state, self._blockers.in_words(name, bad.state, cause))
-            return Answer(Outlook.UNKNOWN, text, depends_on_order=True)
+            return OutlookAnswer(Outlook.UNKNOWN, text, depends_on_order=True)
         if bad:
             return self._starts_in_no_run(name, cause, bad.state)
         if doubtful:
-            return Answer(Outlook.UNKNOWN, f"Only if {advice.condition(self._model, doubtful, name)}.")
+            return OutlookAnswer(Outlook.UNKNOWN, f"Only if {advice.condition(self._model, doubtful, name)}.")
         if name in found.proved or name in starts.decided:
             return self._waiting_helps(name, cause, starts.delayed.get(name))
 
@@ -91,35 +91,37 @@ class ModelOutlooks:
         provided = found.conditional.get(name)
         if provided:
             likely = Outlook.WAIT if orders else None
-            return Answer(Outlook.UNKNOWN, "It starts.", likely=likely, orders=orders, provided=provided)
+            return OutlookAnswer(Outlook.UNKNOWN, "It starts.", likely=likely, orders=orders, provided=provided)
         if not orders:
             raise Exhausted(found.limit)
         is_at_once = self._present.starts_now(name) and name not in found.overtaken
         return self._only_likely(name, Outlook.WAIT, "It starts now." if is_at_once else advice.AFTER_OTHERS)
 
-    def _only_likely(self, name: str, outlook: Outlook, text: str) -> Answer:
+    def _only_likely(self, name: str, outlook: Outlook, text: str) -> OutlookAnswer:
         starts = self._analysis.starts
         orders = max(starts.orders(name), 1)
         is_probable = starts.has_samples(name)
         text = advice.probably(text, orders, self._found.limit, starts=outlook is Outlook.WAIT, is_probable=is_probable)
-        return Answer(Outlook.UNKNOWN, text, likely=outlook, orders=orders, is_probable=is_probable)
+        return OutlookAnswer(Outlook.UNKNOWN, text, likely=outlook, orders=orders, is_probable=is_probable)
 
-    def _waiting_helps(self, name: str, cause: Reason, delayed: State | None) -> Answer:
+    def _waiting_helps(self, name: str, cause: Reason, delayed: State | None) -> OutlookAnswer:
         """Answer for a gang that starts in every run. In the state ``delayed``, it waits for another's timeout."""
         timers = [timer for timer in self._model.timers(delayed) if timer.is_harmless] if delayed else []
         if timers:
             text = f"Yes, {advice.after_harmless(timers)}"
-            return Answer(Outlook.WAIT, text, after_timeouts=tuple(timer.gang for timer in timers))
+            return OutlookAnswer(Outlook.WAIT, text, after_timeouts=tuple(timer.gang for timer in timers))
         if "after" in cause.details:
-            return Answer(Outlook.WAIT, "Yes. It starts after the earlier jobs of its JobSet, and when there is room.")
+            return OutlookAnswer(
+                Outlook.WAIT, "Yes. It starts after the earlier jobs of its JobSet, and when there is room."
+            )
         rivals = self._ahead_of(name)
         if rivals:
             text = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rivals[0]} first."
-            return Answer(Outlook.WAIT, text)
+            return OutlookAnswer(Outlook.WAIT, text)
         gang = self._present.as_read[name]
         if growth.is_independent(self._model, gang) and self._model.scheduler.may_create(self._present.state, gang):
-            return Answer(Outlook.WAIT, f"Yes. {advice.ONE_BY_ONE}", is_one_by_one=True)
-        return Answer(Outlook.WAIT, f"Yes. {advice.AFTER_OTHERS}")
+            return OutlookAnswer(Outlook.WAIT, f"Yes. {advice.ONE_BY_ONE}", is_one_by_one=True)
+        return OutlookAnswer(Outlook.WAIT, f"Yes. {advice.AFTER_OTHERS}")
 
     def _ahead_of(self, name: str) -> list[str]:
         """Return the gangs that are served in a run in which this one is overtaken."""
@@ -127,7 +129,7 @@ class ModelOutlooks:
         serving = [step for step in overtaken.steps if step.event in (Event.BIND, Event.ENQUEUE)] if overtaken else []
         return [gang for step in serving for gang in step.gangs if gang != name]
 
-    def _starts_in_no_run(self, name: str, cause: Reason, bad: State) -> Answer:
+    def _starts_in_no_run(self, name: str, cause: Reason, bad: State) -> OutlookAnswer:
         """Answer for a gang that starts in no run that was tried."""
         if self._present.is_given_up(name):
             return self._refused(name, Outlook.NEVER, "Its controller gives it up, so it must be submitted again.")
@@ -135,7 +137,7 @@ class ModelOutlooks:
         is_hopeless = not alone.has_started(name)
         external_step = self._external_step(name, cause, bad) if is_hopeless else ""
         if external_step:
-            return Answer(Outlook.EXTERNAL, external_step)
+            return OutlookAnswer(Outlook.EXTERNAL, external_step)
         timeouts = self._blockers.timeouts(name, bad)
         if is_hopeless and not timeouts:
             lasting_cause = cause_of(alone, name)
@@ -143,13 +145,13 @@ class ModelOutlooks:
             return self._refused(name, Outlook.NEVER, text)
         gates = self._blockers.awaited_gates(name)
         if gates:
-            return Answer(Outlook.EXTERNAL, gates)
+            return OutlookAnswer(Outlook.EXTERNAL, gates)
         loop = self._blockers.awaited_loop(name, bad)
         if loop:
-            return Answer(Outlook.UNKNOWN, loop)
+            return OutlookAnswer(Outlook.UNKNOWN, loop)
         return self._stuck(name, cause, bad, timeouts)
 
-    def _stuck(self, name: str, cause: Reason, bad: State, timeouts: tuple[str, ...]) -> Answer:
+    def _stuck(self, name: str, cause: Reason, bad: State, timeouts: tuple[str, ...]) -> OutlookAnswer:
         """Answer for a gang that others block. ``timeouts`` are the gangs whose timeout is known to free it."""
         timers = {timer.gang: timer for timer in self._model.timers(bad)}
         if not timeouts and name in timers and len(holders(self._model, bad)) > 1:  # a timeout ends the deadlock
@@ -167,7 +169,7 @@ class ModelOutlooks:
         for gang in dict.fromkeys(timeouts):
             seconds = self._present.as_read[gang].definition.placeholder_timeout_seconds
             awaited.append(timers.get(gang) or Timer(gang, seconds=seconds, remaining=seconds))
-        return Answer(Outlook.STUCK, f"Not before {advice.timeouts(awaited)}. {text}", after_timeouts=timeouts)
+        return OutlookAnswer(Outlook.STUCK, f"Not before {advice.timeouts(awaited)}. {text}", after_timeouts=timeouts)
 
     def _assumed_to_stay(self, name: str, lasting_cause: Reason) -> str:
         """Name the pods in the gang's way that are no gang's, and are not expected to finish."""
@@ -182,9 +184,9 @@ class ModelOutlooks:
         pods = [pod for pod in occupants(cluster, groups) if pod in staying]
         return f" This assumes that {sample(pods)} will keep running." if pods else ""
 
-    def _refused(self, name: str, outlook: Outlook, text: str) -> Answer:
+    def _refused(self, name: str, outlook: Outlook, text: str) -> OutlookAnswer:
         if name in self._analysis.starts.decided:
-            return Answer(outlook, f"No. {text}")
+            return OutlookAnswer(outlook, f"No. {text}")
         return self._only_likely(name, outlook, text)
 
     def _external_step(self, name: str, cause: Reason, bad: State) -> str:

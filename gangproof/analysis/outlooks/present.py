@@ -10,7 +10,7 @@ from __future__ import annotations
 from functools import cached_property
 from typing import Final
 
-from gangproof.analysis.opening import starts_in
+from gangproof.analysis.first_idle import starts_in
 from gangproof.analysis.support import is_permanent
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.inventory import prefixed

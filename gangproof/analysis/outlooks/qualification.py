@@ -15,7 +15,7 @@ from gangproof.analysis import advice
 from gangproof.analysis.conditions import Condition
 from gangproof.analysis.doubts import StartDoubts
 from gangproof.analysis.node_pools import NodePools
-from gangproof.analysis.outlook_results import Answer, Outlook
+from gangproof.analysis.outlook_results import Outlook, OutlookAnswer
 from gangproof.analysis.outlooks.examination import CONDITIONAL_CAVEATS
 from gangproof.analysis.outlooks.present import Present
 from gangproof.analysis.policies import admission_conditions
@@ -50,17 +50,17 @@ class Qualification:
         self._budget = budget
         self._separate_jobs = SeparateJobs(analysis, budget)
 
-    def qualified(self, name: str, answer: Answer, cause: Reason) -> Answer:
+    def qualified(self, name: str, answer: OutlookAnswer, cause: Reason) -> OutlookAnswer:
         """Return the answer that the input supports."""
         claimed = Outlook.WAIT if answer.provided else answer.likely or answer.outlook
         doubt = self._doubts.against(name) if claimed is Outlook.WAIT else ""
         if doubt:
             hold = self._present.holds.get(name)
             if hold is not None and not self._may_outlast(name, hold):
-                return Answer(Outlook.EXTERNAL, advice.next_step(hold))
+                return OutlookAnswer(Outlook.EXTERNAL, advice.next_step(hold))
             if (answer.likely and not answer.provided) or self._unconditional_doubts.against(name):
                 text = f"Unknown. In the model it starts after other work finishes, but {doubt}."
-                return Answer(Outlook.UNKNOWN, text)
+                return OutlookAnswer(Outlook.UNKNOWN, text)
             answer = self._conditional_start(name, answer)
         elif answer.provided and self._doubts.unsure != self._unconditional_doubts.unsure:
             assumed_by_proof = (*self._no_leaks, *self._all_admitted)
@@ -69,13 +69,13 @@ class Qualification:
         if claimed in (Outlook.NEVER, Outlook.STUCK):
             doubt = self._against_refusal(name, claimed, cause)
             if doubt:
-                return Answer(Outlook.UNKNOWN, doubt)
+                return OutlookAnswer(Outlook.UNKNOWN, doubt)
             answer = self._with_own_timeout(name, answer)
 
         for stand_in in stand_in_caveats(self._analysis.cluster, self._analysis.policy):
             if claimed is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
                 text = f"Unknown. That depends on the scheduler's own rules, and {stand_in.text}."
-                return Answer(Outlook.UNKNOWN, text)
+                return OutlookAnswer(Outlook.UNKNOWN, text)
         return answer
 
     def _against_refusal(self, name: str, claimed: Outlook, cause: Reason) -> str:
@@ -88,7 +88,7 @@ class Qualification:
         doubt = support.against_refusal(name, cause, is_hopeless=is_hopeless)
         return f"Unknown. In the model it stays pending, but {doubt}." if doubt else ""
 
-    def _with_own_timeout(self, name: str, answer: Answer) -> Answer:
+    def _with_own_timeout(self, name: str, answer: OutlookAnswer) -> OutlookAnswer:
         """Add how the gang's own timeout ends its wait."""
         ending = advice.end_of_wait(self._present.timers_of(name), self._present.as_read[name].definition.style)
         if ending and name not in (*answer.after_timeouts, *self._model.overdue):
@@ -102,7 +102,7 @@ class Qualification:
             return None
         return self._analysis.alone(name, self._budget) if outlook is Outlook.NEVER else bad.state
 
-    def _conditional_start(self, name: str, answer: Answer) -> Answer:
+    def _conditional_start(self, name: str, answer: OutlookAnswer) -> OutlookAnswer:
         """Add the conditions that lift the doubts about a start."""
         own_caveats = list(self._support.blocking(name))
         provided = [*answer.provided, *admission_conditions(own_caveats)]
@@ -113,7 +113,7 @@ class Qualification:
         text = "It starts." if answer.provided or self._present.starts_now(name) else advice.AFTER_OTHERS
         if self._no_leaks:
             text = f"A PodGroup without pods may keep its quota. {advice.AFTER_OTHERS}"
-        return Answer(Outlook.UNKNOWN, text, provided=(*provided, *self._no_leaks))
+        return OutlookAnswer(Outlook.UNKNOWN, text, provided=(*provided, *self._no_leaks))
 
     def _may_outlast(self, name: str, hold: Reason) -> bool:
         """Return whether a hold ends by itself when other work does.

@@ -18,8 +18,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final
 
-from reference.cluster import Application, Caveat, Cluster, EvictionRule, Placement
-from reference.cluster import Effect as CaveatEffect
+from reference.cluster import Application, Caveat, Cluster, Effect, EvictionRule, Placement
 from reference.cluster.empty_nodes import may_hold_a_pod
 from reference.cluster.reasons import CaveatCode
 from reference.framework import get_policy
@@ -29,7 +28,7 @@ from reference.manifests.core.releases import Version, version_of
 _ALWAYS: Final = ("0.0",)
 
 
-class Effect(enum.Enum):
+class ReleaseEffect(enum.Enum):
     """How a release can differ from the model for a gang. The value is the subject of the caveat."""
 
     BLOCKS = CaveatCode.RELEASE_BLOCKS.value
@@ -46,11 +45,11 @@ class Effect(enum.Enum):
     def caveat(self, text: str, gang: str) -> Caveat:
         """Return the caveat for a gang that the release may treat in this way."""
         effects = {
-            Effect.BLOCKS: CaveatEffect.BLOCKS | CaveatEffect.SKIPS_EVICTION,
-            Effect.ADMITS: CaveatEffect.ADMITS,
-            Effect.VICTIMS: CaveatEffect.NONE,
-            Effect.EVICTS: CaveatEffect.EVICTS,
-            Effect.NODES: CaveatEffect.BLOCKS,
+            ReleaseEffect.BLOCKS: Effect.BLOCKS | Effect.SKIPS_EVICTION,
+            ReleaseEffect.ADMITS: Effect.ADMITS,
+            ReleaseEffect.VICTIMS: Effect.NONE,
+            ReleaseEffect.EVICTS: Effect.EVICTS,
+            ReleaseEffect.NODES: Effect.BLOCKS,
         }
         return Caveat(self.value, text, gang, effects=effects[self])
 
@@ -95,7 +94,7 @@ class Difference:
     source: str
     """The upstream commit or pull request."""
     fixed_in: tuple[str, ...]
-    effect: Effect
+    effect: ReleaseEffect
     gangs: Callable[[Prediction], Iterable[Application]]
     """Finds the gangs that it can affect."""
     since: tuple[str, ...] = _ALWAYS
@@ -167,7 +166,7 @@ class Releases:
             return
         for difference in self.differences_of(version):
             gangs = list(difference.gangs(prediction))
-            if difference.effect is Effect.ADMITS:
+            if difference.effect is ReleaseEffect.ADMITS:
                 gangs = [app for app in gangs if may_hold_a_pod(prediction.cluster.nodes, app)]
             for name in dict.fromkeys(app.name for app in gangs):
                 yield difference.effect.caveat(
@@ -176,10 +175,10 @@ class Releases:
         text = self.outside_checked(version)
         if text:
             if is_beyond_compared(self.system, version):
-                effects = CaveatEffect.ASSUMES | CaveatEffect.ADMITS_IF_POSSIBLE
+                effects = Effect.ASSUMES | Effect.ADMITS_IF_POSSIBLE
                 yield Caveat.of(CaveatCode.RELEASE_UNCOMPARED, text, effects=effects)
             else:
-                yield Caveat("release", text, effects=CaveatEffect.ASSUMES)
+                yield Caveat("release", text, effects=Effect.ASSUMES)
             # Most of the known differences are in this part of each scheduler.
             for app in prediction.evicting():
-                yield Effect.BLOCKS.caveat(f"{text}, and may not evict pods for {app.name}", app.name)
+                yield ReleaseEffect.BLOCKS.caveat(f"{text}, and may not evict pods for {app.name}", app.name)

@@ -8,7 +8,7 @@ from collections.abc import Collection
 from ortools.sat.python.cp_model import IntVar
 
 from gangproof.analysis.proofs.program import Number, Program
-from gangproof.analysis.proofs.remaining import Pods, Remaining, Work
+from gangproof.analysis.proofs.remaining import Pods, Remaining, RemainingWork
 from gangproof.analysis.verification.claims import Shape
 
 
@@ -17,8 +17,8 @@ class Occupancy:
 
     def __init__(self, program: Program, remaining: Remaining, lacking: Collection[str]) -> None:
         self.program, self.remaining, self.room = program, remaining, remaining.room
-        self.present: dict[Work, IntVar] = {}
-        self.lacks: dict[Work, IntVar] = {}
+        self.present: dict[RemainingWork, IntVar] = {}
+        self.lacks: dict[RemainingWork, IntVar] = {}
         self.held: dict[Pods, Number] = {}
         self.short: dict[Pods, Number] = {}
         """The needed pods that have no node."""
@@ -27,7 +27,7 @@ class Occupancy:
             self._add(work, may_lack=work.name in lacking)
         self.bound = [(pod, self.present[work]) for work in remaining.work for pod in work.bound]
 
-    def _add(self, work: Work, *, may_lack: bool) -> None:
+    def _add(self, work: RemainingWork, *, may_lack: bool) -> None:
         program, model = self.program, self.program.model
         lacks = self.lacks[work] = program.flag() if may_lack else program.never
         present = self.present[work] = program.flag() if work.stays else lacks
@@ -41,6 +41,6 @@ class Occupancy:
                 self.held[each] = part + kept
             self.by_shape[each.shape].append(each)
 
-    def waiting(self, work: Work, pods: Pods) -> Number:
+    def waiting(self, work: RemainingWork, pods: Pods) -> Number:
         """Return the most pods that may be asking for a node."""
         return pods.count * self.present[work] - self.held[pods]

@@ -39,7 +39,7 @@ class Pods:
 
 
 @dataclass(frozen=True, eq=False)
-class Work:
+class RemainingWork:
     """One workload. Its ``bound`` pods keep their nodes as long as it remains."""
 
     name: str
@@ -76,7 +76,7 @@ class Remaining:
         self.work = [each for each in found if each.may_lack or (each.stays and (each.pods or each.bound))]
         if loose:
             pods = [now.outside[name][0] for name in loose]
-            self.work.append(Work("", self._replacements(pods), [*filter(self._is_astray, pods)], stays=True))
+            self.work.append(RemainingWork("", self._replacements(pods), [*filter(self._is_astray, pods)], stays=True))
         self.transient = [pod for pod in (*self.room.fixed, *now.cluster.foreign) if self._may_end(pod)]
         """The pods that ``room`` counts as fixed, although they may be gone."""
 
@@ -101,21 +101,21 @@ class Remaining:
         begun = [name for name, own in members if state.members[own][0][1:] or state.pods_of(own)]
         return self.rules.short_of_share(suspects) | self.rules.not_admitted(begun, suspects)
 
-    def _work(self, name: str, *, is_suspect: bool) -> Work:
+    def _work(self, name: str, *, is_suspect: bool) -> RemainingWork:
         stays, pods = may_stay(self._model, name), self._state.pods_of(name)
         is_victim = name in self._moved and (stays or name in self._victims.stuck or (is_suspect and bool(pods)))
         if not (is_victim or is_suspect or stays):
-            return Work(name, ())
+            return RemainingWork(name, ())
         gangs = [gang for gang in self._state.members[name][0] if gang.name in self._now.left]
         is_rejected = any(self.rules.rejects(gang.name) for gang in gangs)
         if is_rejected and not (pods or gangs[1:] or gangs[0].uncreated or self._model.workloads[name].late):
-            return Work(name, (), may_lack=is_suspect, is_unsure=True)
+            return RemainingWork(name, (), may_lack=is_suspect, is_unsure=True)
         bound = [pod for pod in pods if pod.name not in self._fixed and not is_spare(pod)]
         is_unsure = is_rejected or self._is_unsure(name) or (is_victim and self._victims.may_not_return(name))
         if is_victim:
             odd = [pod for pod in bound if self._is_astray(pod)]
-            return Work(name, [*self._all_pods(name)], odd, may_lack=True, stays=stays, is_unsure=is_unsure)
-        return Work(name, [*self._new_pods(name, stays=stays)], bound, is_suspect, stays, is_unsure)
+            return RemainingWork(name, [*self._all_pods(name)], odd, may_lack=True, stays=stays, is_unsure=is_unsure)
+        return RemainingWork(name, [*self._new_pods(name, stays=stays)], bound, is_suspect, stays, is_unsure)
 
     def _is_unsure(self, name: str) -> bool:
         model, gangs = self._model, self._state.members[name][0]

@@ -15,7 +15,7 @@ from gangproof.analysis.proofs.limits import Limits
 from gangproof.analysis.proofs.occupancy import Occupancy
 from gangproof.analysis.proofs.priced_nodes import PricedNodes, Requests
 from gangproof.analysis.proofs.program import Number, Program, Undecided
-from gangproof.analysis.proofs.remaining import Remaining, Work
+from gangproof.analysis.proofs.remaining import Remaining, RemainingWork
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.claims import Shape
 from solver_placement.engine import Run
@@ -33,7 +33,7 @@ class RestStates:
         self._open = [each for each in self._work if each.name in lacking]
         self._limits, self._reserves = Limits(self._state), remaining.rules.reserves_nodes
         self._stopped = cache(self._limits.stops)
-        self._reserving: dict[Work, list[Number]] = {work: [] for work in self._work}
+        self._reserving: dict[RemainingWork, list[Number]] = {work: [] for work in self._work}
         requests = self._requests() if self._reserves else {}
         self._priced = PricedNodes(self._state, requests)
         self._exact = ExactNodes(self._state, requests) if is_exact else None
@@ -45,13 +45,13 @@ class RestStates:
         self.holding: set[str] = set()
         """The most workloads that hold a part in one solution so far."""
 
-    def _as_a_whole(self, work: Work) -> list[IntVar]:
+    def _as_a_whole(self, work: RemainingWork) -> list[IntVar]:
         """The pods that it is short of exceed a limit, or the others among them leave the last one no node."""
         own = [each for each in work.pods if each.needed]
         shapes = dict.fromkeys(each.shape for each in own)
         return [*self._limits.stops_all(own), *(self._priced.stop_last(shape, own) for shape in shapes)]
 
-    def _pod_by_pod(self, work: Work) -> list[IntVar]:
+    def _pod_by_pod(self, work: RemainingWork) -> list[IntVar]:
         """Each pod that it requests is stopped, and it needs one of them."""
         program, state, causes = self._program, self._state, []
         for each in (each for each in work.pods if each.needed):
@@ -118,14 +118,14 @@ class RestStates:
             return True
         return solution is not None and bool(self._hint(solution))
 
-    def _is_partial(self, work: Work) -> IntVar:
+    def _is_partial(self, work: RemainingWork) -> IntVar:
         state = self._state
         has_pods = (
             (work.is_unsure and bool(work.pods)) or bool(work.bound) or sum(state.held[each] for each in work.pods) >= 1
         )
         return self._program.all_of([state.lacks[work] == 1, has_pods])
 
-    def _is_kept(self, work: Work) -> IntVar:
+    def _is_kept(self, work: RemainingWork) -> IntVar:
         """Return a literal that is true if it has quota for a pod, and a reserved node has room for that pod."""
         if not self._exact:
             return self._program.flag()

@@ -8,8 +8,8 @@ from typing import Final
 from gangproof.analysis.contention import Contention
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.fates import Starts
+from gangproof.analysis.first_idle import FirstIdleStates
 from gangproof.analysis.impasse import ImpasseProof
-from gangproof.analysis.opening import Opening
 from gangproof.analysis.reductions import Reduced
 from gangproof.analysis.regions import Region, regions_of
 from gangproof.analysis.verification.parts import Part
@@ -68,6 +68,6 @@ class Analysis(Facts):
         return self.parts(self.model.initial)
 
     @cached_property
-    def opening(self) -> Opening:
+    def first_idle(self) -> FirstIdleStates:
         """The runs up to the first ending of any work."""
-        return Opening(self)
+        return FirstIdleStates(self)

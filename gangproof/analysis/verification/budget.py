@@ -11,18 +11,23 @@ from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from typing import Final
 
+from gangproof.runtime.deadline import OutOfBudget, OutOfTime, StopReason
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.dynamics.meter import metered
 
 _TOTAL_FACTOR: Final = 3
 _MIN_TOTAL_SECONDS: Final = 60.0
 
 
-class Exhausted(Exception):
-    """A search stopped without an answer. The message says why."""
+class Exhausted(OutOfBudget):
+    """One search has stopped without an answer, which makes that answer UNKNOWN."""
+
+    default_reason = StopReason.GAVE_UP
 
 
-class OutOfTime(Exception):
-    """A task of many searches has used up its time. Unlike Exhausted, no search turns this into UNKNOWN."""
+def task_out_of_time() -> OutOfTime:
+    """Return the error that ends a task of many searches. Unlike Exhausted, no search turns it into UNKNOWN."""
+    return OutOfTime(Diagnostic(StopReason.TIME_LIMIT, "the time limit was reached"))
 
 
 @dataclass(slots=True)
@@ -35,8 +40,8 @@ class TotalLimit:
 
 
 @dataclass(frozen=True, slots=True)
-class Deadline:
-    """``at`` is a value of ``clock``."""
+class SharedLimit:
+    """The deadline of all searches in a block. ``at`` is a value of ``clock``."""
 
     at: float = math.inf
     total: TotalLimit | None = None
@@ -44,8 +49,8 @@ class Deadline:
     """Whether a search raises OutOfTime at the deadline, instead of answering UNKNOWN."""
 
 
-_NO_DEADLINE: Final = Deadline()
-_current: ContextVar[Deadline] = ContextVar("deadline", default=_NO_DEADLINE)
+_NO_LIMIT: Final = SharedLimit()
+_current: ContextVar[SharedLimit] = ContextVar("deadline", default=_NO_LIMIT)
 
 
 def clock() -> float:
@@ -53,8 +58,8 @@ def clock() -> float:
     return time.monotonic()
 
 
-def current_deadline() -> Deadline:
-    """Return the deadline of the innermost block."""
+def shared_limit() -> SharedLimit:
+    """Return the limit of the innermost block."""
     return _current.get()
 
 
@@ -79,7 +84,7 @@ def total_limit(seconds: float | None, longest_search: float) -> Iterator[TotalL
     if seconds is None:
         seconds = max(_TOTAL_FACTOR * longest_search, _MIN_TOTAL_SECONDS)
     total = TotalLimit(seconds)
-    with _using(Deadline(clock() + min(seconds, time_left()), total)):
+    with _using(SharedLimit(clock() + min(seconds, time_left()), total)):
         yield total
 
 
@@ -95,18 +100,18 @@ def time_limited(seconds: float) -> AbstractContextManager[None]:
 
 def interrupted_at(deadline: float) -> AbstractContextManager[None]:
     """Make every budget in this block raise OutOfTime at this deadline, or at the current one if that is earlier."""
-    return _using(Deadline(min(deadline, _current.get().at), interrupts=True))
+    return _using(SharedLimit(min(deadline, _current.get().at), interrupts=True))
 
 
 @contextmanager
 def past_deadline() -> Iterator[None]:
     """Let work finish that even an UNKNOWN answer needs. Only ``interrupted_at`` stops it."""
-    with _using(_current.get() if _current.get().interrupts else _NO_DEADLINE):
+    with _using(_current.get() if _current.get().interrupts else _NO_LIMIT):
         yield
 
 
 @contextmanager
-def _using(deadline: Deadline) -> Iterator[None]:
+def _using(deadline: SharedLimit) -> Iterator[None]:
     token = _current.set(deadline)
     try:
         yield
@@ -127,7 +132,7 @@ class Budget:
     @property
     def seconds_left(self) -> float:
         """The time until the deadline."""
-        return max(min(self._deadline, current_deadline().at) - clock(), 0.0)
+        return max(min(self._deadline, shared_limit().at) - clock(), 0.0)
 
     @property
     def is_share_spent(self) -> bool:
@@ -143,7 +148,7 @@ class Budget:
         """Count one state. Raises Exhausted at either limit."""
         self._spent += 1
         if self._spent > self._states:
-            raise Exhausted(f"the limit of {self._states:,} states was reached")
+            raise Exhausted(Diagnostic(StopReason.STATE_LIMIT, f"the limit of {self._states:,} states was reached"))
         self.check()
 
     def charged(self) -> AbstractContextManager[None]:
@@ -159,16 +164,16 @@ class Budget:
         """Raise Exhausted if the time is up."""
         if self.seconds_left:
             return
-        shared = current_deadline()
+        shared = shared_limit()
         if shared.interrupts and clock() >= shared.at:
-            raise OutOfTime
+            raise task_out_of_time()
         self.timed_out = self._origin.timed_out = True
         reason = f"the time limit of {self._seconds:g} s was reached"
         if shared.total:
             if shared.at < self._deadline:
                 reason = f"the total time limit of {shared.total.seconds:g} s left too little time"
             shared.total.timeout = reason
-        raise Exhausted(reason)
+        raise Exhausted(Diagnostic(StopReason.TIME_LIMIT, reason))
 
     def renewed(self) -> Budget:
         """Return a budget with the same limits that counts from now."""

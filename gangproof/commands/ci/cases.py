@@ -18,7 +18,7 @@ class Status(enum.Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class ReportedPlace:
     """A file, a line (from 1) if it is known, and a note."""
 
     file: str
@@ -26,10 +26,10 @@ class Place:
     note: str = ""
 
     @staticmethod
-    def parse(text: str) -> Place:
+    def parse(text: str) -> ReportedPlace:
         """Parse ``file:line`` or ``file``."""
         found = re.fullmatch(r"(.*):([1-9]\d*)", text, re.DOTALL)
-        return Place(text) if found is None else Place(found[1], int(found[2]))
+        return ReportedPlace(text) if found is None else ReportedPlace(found[1], int(found[2]))
 
     @property
     def path(self) -> Path:
@@ -52,9 +52,9 @@ class Case:
     about: str
     status: Status
     message: str
-    places: tuple[Place, ...]
+    places: tuple[ReportedPlace, ...]
     details: str = ""
-    steps: tuple[Place, ...] = ()
+    steps: tuple[ReportedPlace, ...] = ()
     seconds: float = 0.0
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.commands.ci.cases import Case, Place, Status, Suite
+from gangproof.commands.ci.cases import Case, ReportedPlace, Status, Suite
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
 from gangproof.review.difference import Changes
@@ -90,7 +90,7 @@ def _regressions(changes: Changes) -> Iterator[Case]:
             yield passed
         for change in regressions:
             where = next((finding.where for finding in findings if finding.why == change.why), ())
-            places = tuple(map(Place.parse, where)) or _places(changes.after, [change.name])
+            places = tuple(map(ReportedPlace.parse, where)) or _places(changes.after, [change.name])
             name = f"{kind} {change.name}"
             message = f"{name}: {change.before} -> {change.after}" + (f": {change.why}" if change.why else "")
             yield replace(passed, name=name, status=Status.FAILED, message=message, places=places)
@@ -107,8 +107,8 @@ def _completeness(name: str, review: Review) -> Case:
     return Case(name, "review", about, status, f"{name}: {message}", _places(review, ()))
 
 
-def _places(review: Review, gangs: Sequence[str]) -> tuple[Place, ...]:
+def _places(review: Review, gangs: Sequence[str]) -> tuple[ReportedPlace, ...]:
     """Return where the gangs are defined. A drawn gang is in no file, so the first file of the input stands for it."""
     subject = review.subject
-    known = tuple(Place.parse(subject.gang_places[gang]) for gang in gangs if gang in subject.gang_places)
-    return known or (Place(subject.files[0] if subject.files else subject.title),)
+    known = tuple(ReportedPlace.parse(subject.gang_places[gang]) for gang in gangs if gang in subject.gang_places)
+    return known or (ReportedPlace(subject.files[0] if subject.files else subject.title),)

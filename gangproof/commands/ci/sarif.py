@@ -7,7 +7,7 @@ import re
 from typing import Any
 from urllib.parse import quote
 
-from gangproof.commands.ci.cases import Case, Place, Status, Suite
+from gangproof.commands.ci.cases import Case, ReportedPlace, Status, Suite
 from gangproof.runtime.version import __version__
 
 
@@ -51,7 +51,7 @@ def _result(case: Case) -> dict[str, Any]:
     return result
 
 
-def _location(place: Place) -> dict[str, Any]:
+def _location(place: ReportedPlace) -> dict[str, Any]:
     uri = place.path.as_uri() if place.path.is_absolute() else quote(bytes(place.path))
     # Code scanning requires a line, even for a result about a whole file.
     physical = {"artifactLocation": {"uri": uri}, "region": {"startLine": place.line or 1}}

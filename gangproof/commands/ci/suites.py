@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from gangproof.commands.ci.cases import Case, Place, Status, Suite
+from gangproof.commands.ci.cases import Case, ReportedPlace, Status, Suite
 from gangproof.output.document import Section
 from gangproof.output.text import to_text
 
@@ -42,8 +42,8 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     from gangproof.designs.check.headline import headline
 
     rest = replace(verdict, properties=())
-    idle = [Place(a.at.file, a.at.line) for a in machine.actions if a.name in verdict.never_fired]
-    idle += [Place(at.file, at.line) for at in verdict.audit.never_entered or ()]
+    idle = [ReportedPlace(a.at.file, a.at.line) for a in machine.actions if a.name in verdict.never_fired]
+    idle += [ReportedPlace(at.file, at.line) for at in verdict.audit.never_entered or ()]
     whole = Case(
         "state-space",
         "state-space",
@@ -104,7 +104,7 @@ def of_diff(subject: str, found: Diffed) -> Suite:
         cases.append(replace(case, status=status, message=message))
     for side in found.comparisons:
         _, new = found.part_with(side).machines
-        place = Place(new.actions[-1].at.file, new.actions[-1].at.line)
+        place = ReportedPlace(new.actions[-1].at.file, new.actions[-1].at.line)
         is_required = found.refines is not None or side.outcome.value == "unknown"
         name = f"runs-of-{side.side}" if found.refines is None else "refinement"
         about = "The runs of both specs are compared." if found.refines is None else "The new spec refines the old one."
@@ -144,13 +144,15 @@ def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: M
         again = f". To find it again: {claimed.command}" if claimed.command else ""
         cases.append(replace(case, message=case.message + again))
     if proof.unreached.never_fired:
-        places = tuple(Place(a.at.file, a.at.line) for a in machine.actions if a.name in proof.unreached.never_fired)
+        places = tuple(
+            ReportedPlace(a.at.file, a.at.line) for a in machine.actions if a.name in proof.unreached.never_fired
+        )
         cases.append(Case("actions", "actions", "Every action can fire.", Status.VACUOUS, vacuous_text(proof), places))
     elif caution := caution_text(proof):
         assumptions.append(f"{caution}.")
     if proof.certificate is not None and (warning := proof.certificate.warning):
         about = "The requested certificate is written."
-        place = Place(str(proof.certificate.path))
+        place = ReportedPlace(str(proof.certificate.path))
         cases.append(Case("certificate", "certificate", about, Status.UNKNOWN, warning, (place,)))
     return Suite(" ".join(words), tuple(cases), tuple(assumptions))
 
@@ -182,7 +184,7 @@ def _property(machine: Machine, p: PropertyVerdict) -> Case:
     return replace(case, details=p.trace.explained(), steps=tuple(_steps(machine, p.trace)))
 
 
-def _declared(machine: Machine, name: str) -> tuple[Place, str]:
+def _declared(machine: Machine, name: str) -> tuple[ReportedPlace, str]:
     """Return a property's place and description. A built-in one gets the line of the spec's first variable."""
     from model.language.variations.inheritance import before_users_edits
     from model.results.property_verdict import BUILT_IN_CLAIMS
@@ -191,12 +193,12 @@ def _declared(machine: Machine, name: str) -> tuple[Place, str]:
     for p in machine.properties:
         if p.name == name:
             sentences = description(p.doc, p.at.file, is_varied=before_users_edits(machine) is not None)
-            return Place(p.at.file, p.at.line), " ".join(sentences) or name
+            return ReportedPlace(p.at.file, p.at.line), " ".join(sentences) or name
     at = machine.variables[0].at
-    return Place(at.file, at.line), BUILT_IN_CLAIMS.get(name, name)
+    return ReportedPlace(at.file, at.line), BUILT_IN_CLAIMS.get(name, name)
 
 
-def _steps(machine: Machine, trace: Trace) -> Iterator[Place]:
+def _steps(machine: Machine, trace: Trace) -> Iterator[ReportedPlace]:
     from model.results.wording import typed
 
     lines = {action.name: action.at for action in machine.actions}
@@ -205,12 +207,12 @@ def _steps(machine: Machine, trace: Trace) -> Iterator[Place]:
         at = lines.get(step.action, machine.variables[0].at)
         changed = step.fault or "; ".join(f"{cell} = {typed(new)}" for cell, (_, new) in changes.items()) or "no change"
         loop = "the loop begins: " if number == trace.loop_start else ""
-        yield Place(at.file, at.line, f"{loop}{step.call}: {changed}")
+        yield ReportedPlace(at.file, at.line, f"{loop}{step.call}: {changed}")
 
 
-def _defined(function: Callable[..., Machine]) -> Place:
+def _defined(function: Callable[..., Machine]) -> ReportedPlace:
     code = inspect.unwrap(function).__code__
-    return Place(code.co_filename, code.co_firstlineno)
+    return ReportedPlace(code.co_filename, code.co_firstlineno)
 
 
 def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Sequence[Trial]) -> Suite:
@@ -239,7 +241,7 @@ def of_generated_mutants(report: MutationReport) -> Suite:
             about="A check notices each change of the spec's runs.",
             status=statuses.get(mutant.fate.value, Status.PASSED),
             message=f"{mutant.mutation.name}: {mutant.fate.value}",
-            places=(Place(mutant.mutation.file, mutant.mutation.line),),
+            places=(ReportedPlace(mutant.mutation.file, mutant.mutation.line),),
             details=mutant.why if mutant.trace is None else to_text([Section("", survivor_blocks(mutant))]),
         )
         for mutant in report.mutants
@@ -266,9 +268,9 @@ def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -
     """Return a case for the log, and one for each property that it violates."""
     from gangproof.designs.conform.answer import conformance_blocks
 
-    def place(where: str) -> Place:
+    def place(where: str) -> ReportedPlace:
         line = re.match(r"line (\d+)", where)
-        return Place(file, int(line[1]) if line else None)
+        return ReportedPlace(file, int(line[1]) if line else None)
 
     message, _, details = to_text(conformance_blocks(machine, found)).partition("\n\n")
     message = " ".join(message.split())
@@ -291,7 +293,7 @@ def of_lint(paths: Sequence[str], linted: Linted) -> Suite:
     for rule, source in SOURCES.items():
         passed = Case(rule.value, rule.value, source, Status.PASSED, "", ())
         cases += [
-            replace(passed, status=Status.FAILED, message=f.why, places=tuple(map(Place.parse, f.where)))
+            replace(passed, status=Status.FAILED, message=f.why, places=tuple(map(ReportedPlace.parse, f.where)))
             for f in linted.findings
             if f.rule is rule
         ] or [passed]
@@ -307,7 +309,7 @@ def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:
             "The reference scheduler produces the scenario's expected result.",
             Status.PASSED if each.passed else Status.FAILED,
             f"{each.scenario.id}: {'; '.join(each.differences)}",
-            (Place.parse(each.scenario.field.location),),
+            (ReportedPlace.parse(each.scenario.field.location),),
         )
         for each in outcomes
     )
@@ -324,4 +326,6 @@ def of_certificate(
         from gangproof.designs.prove.certificate import extent_text, unclaimed_text
 
         assumed = (f"The proof covers {extent_text(certified, extent)}.", *unclaimed_text(certified)) if extent else ()
-    return Suite(file, (Case("certificate", "certificate", about, _STATUS[answer], message, (Place(file),)),), assumed)
+    return Suite(
+        file, (Case("certificate", "certificate", about, _STATUS[answer], message, (ReportedPlace(file),)),), assumed
+    )

@@ -26,7 +26,7 @@ from reference.framework import PolicyLike, get_policy
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
-from solver_placement.comparison.yardstick import with_guarantees
+from solver_placement.comparison.baseline import with_guarantees
 
 PAPER_POLICIES = ("fgd", "gpu-best-fit", "gpu-dot-product", "gpu-random")
 MAX_GANGS = 1_000_000

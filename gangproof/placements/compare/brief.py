@@ -16,9 +16,9 @@ from gangproof.placements.compare.running import compare_rows, with_settings_tri
 from gangproof.placements.compare.study_plan import LEAST_RUNS, SETTINGS_SHARE
 from gangproof.placements.compare.tie_outcomes import BRIEF
 from reference.cluster import Cluster
+from solver_placement.comparison.baseline import decisive, fair_objectives
 from solver_placement.comparison.preferences import stated_preferences
 from solver_placement.comparison.settings import Studies
-from solver_placement.comparison.yardstick import decisive, fair_objectives
 
 
 def compare_policies(

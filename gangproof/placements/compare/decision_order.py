@@ -56,7 +56,7 @@ def _of_heuristic(run: PolicyRun, *, is_strict: bool) -> DecisionOrder:
 
 def _of_volcano(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     """The first commit of a job has its minimum, and each later one another pod."""
-    from reference.schedulers.volcano.statement import Step, StepKind
+    from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 
     gangs = {gang.name: gang for gang in run.cluster.applications}
     pending = run.placement.pending
@@ -69,12 +69,12 @@ def _of_volcano(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
         if Reason.of(pending[name]).code is ReasonCode.QUOTA_HELD:
             not_enqueued[gangs[name].queue].append(name)
     for step in run.log:
-        if not isinstance(step, Step) or step.job not in gangs or step.kind is StepKind.ENQUEUE:
+        if not isinstance(step, SessionStep) or step.job not in gangs or step.kind is SessionStepKind.ENQUEUE:
             continue
         skipped = not_enqueued[gangs[step.job].queue]
         while skipped and rank[skipped[0]] < rank[step.job]:
             recorder.refuse(skipped.popleft())
-        if step.kind is StepKind.DISCARD:
+        if step.kind is SessionStepKind.DISCARD:
             recorder.refuse(step.job)
         elif step.job not in pending:
             recorder.start(step.job)
@@ -88,7 +88,7 @@ def _of_volcano(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
             preempted_for[str(reason.details.get("holder"))].append(step.job)
             for group in gangs[step.job].task_groups:
                 recorder.hold(Assignment(step.job, group.name, "", group.min_member))
-        if step.kind is StepKind.COMMIT:
+        if step.kind is SessionStepKind.COMMIT:
             committed.add(step.job)
     order = recorder.finish(_TRIED, retried=run.placement.pending)
     return replace(order, unused_shares=run.obstacles.unused_shares) if run.obstacles else order
@@ -202,7 +202,7 @@ def _of_yunikorn_design(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder
 
 def _of_yunikorn(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     """A gang has one turn between two timeouts. What a preemption frees in between is kept for the preemptor."""
-    from reference.schedulers.yunikorn.current.steps import Step, StepKind
+    from reference.schedulers.yunikorn.current.steps import GangStep, GangStepKind
 
     gangs = {gang.name: gang for gang in run.cluster.applications}
     # A preemptor only holds pods until its victims have gone and its reservation is done.
@@ -217,21 +217,21 @@ def _of_yunikorn(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
             recorder.refuse(gang)
 
     for step in _between_refusals(run, refuse):
-        assert isinstance(step, Step)
+        assert isinstance(step, GangStep)
         name = step.application
-        if step.kind is StepKind.TIMEOUT:
+        if step.kind is GangStepKind.TIMEOUT:
             recorder.refuse(name)
-        elif step.kind in (StepKind.RESUMED, StepKind.FAILED):
+        elif step.kind in (GangStepKind.RESUMED, GangStepKind.FAILED):
             recorder.evict_for(name)
             tried.clear()
-            if step.kind is StepKind.FAILED:
+            if step.kind is GangStepKind.FAILED:
                 waiting.discard(name)
         elif step.pod is None or name not in gangs:
             continue
         elif name in run.placement.pending or (name in preemptors and step.pod.placeholder and not real_pods[name]):
-            change = 1 if step.kind is StepKind.ALLOCATION else -1
+            change = 1 if step.kind is GangStepKind.ALLOCATION else -1
             recorder.hold(Assignment(name, step.pod.task_group, step.pod.node, change))
-        elif step.kind is StepKind.ALLOCATION:
+        elif step.kind is GangStepKind.ALLOCATION:
             recorder.start(name)
             real_pods[name] += not step.pod.placeholder
             if real_pods[name] > gangs[name].members:

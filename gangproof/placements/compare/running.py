@@ -27,13 +27,13 @@ from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
 from reference.framework.ties import TIE_SEED
 from solver_placement.comparison.allowance import Allowance, calls_within
+from solver_placement.comparison.baseline import decisive
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.lazy_fields import replace_lazily
 from solver_placement.comparison.results import Comparison, PolicyResult
 from solver_placement.comparison.settings import MANY_NODES, Contender, Studies
 from solver_placement.comparison.stranding import Stranding
 from solver_placement.comparison.turns import DecisionOrder
-from solver_placement.comparison.yardstick import decisive
 from solver_placement.objectives.amount import depend_only_on_admission, without_resource
 from solver_placement.reservations import reservation_caveats
 

@@ -23,8 +23,8 @@ from reference.cluster.features import Feature
 from reference.cluster.fewer_features import SOLVER, reduce_with_caveats
 from reference.framework.policy import with_gangs_on_hold
 from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.baseline import decisive, with_guarantees
 from solver_placement.comparison.scarce_resource import checked_resource, needed_by
-from solver_placement.comparison.yardstick import decisive, with_guarantees
 from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource, without_resource
 from solver_placement.objectives.names import DEFAULT
 from solver_placement.reservations import reservation_caveats

@@ -21,7 +21,7 @@ from reference.errors import InputError
 
 
 @dataclass(frozen=True, slots=True)
-class Lineup:
+class RankingLineup:
     """``settings`` describes the rows that add a placement setting to the cluster's own scheduler, simplest first."""
 
     rows: Sequence[Row]
@@ -38,7 +38,7 @@ def line_up(
     loaded: Loaded,
     setups: Setups,
     own_policy: str | None = None,
-) -> Lineup:
+) -> RankingLineup:
     """Without ``chosen`` policies, take the cluster's or ``own_policy``, its settings and some packers.
 
     Raises InputError.
@@ -63,7 +63,7 @@ def line_up(
         caveats += omission
     caveats += (caveat for row in rows for caveat in row.cluster.caveats)
     question = common_question(rows)
-    return Lineup(
+    return RankingLineup(
         rows=question.rows,
         settings=settings,
         dropped_rules=question.dropped_rules,

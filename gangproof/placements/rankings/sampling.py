@@ -17,9 +17,9 @@ from reference.errors import InputError
 from reference.framework import get_policy
 from reference.validate import validate
 from solver_placement.answer import Unsound, is_left_out
+from solver_placement.comparison.baseline import is_refusal, with_guarantees
 from solver_placement.comparison.same_question import is_same_question
 from solver_placement.comparison.scarce_resource import amount_of
-from solver_placement.comparison.yardstick import is_refusal, with_guarantees
 from solver_placement.effort import Watch
 from solver_placement.solve import solve
 

@@ -29,9 +29,9 @@ from reference.framework import get_policy
 from reference.framework.ties import TIE_SEED
 from reference.manifests import to_native
 from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.baseline import decisive
 from solver_placement.comparison.scarce_resource import checked_resource
 from solver_placement.comparison.worst_case import find_worst_workload, worth
-from solver_placement.comparison.yardstick import decisive
 from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource
 
 

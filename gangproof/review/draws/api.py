@@ -13,7 +13,7 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.profiles.registry import profile_of
 from gangproof.analysis.verification import Result, Verdict
-from gangproof.analysis.verification.budget import OutOfTime, time_limited, time_share
+from gangproof.analysis.verification.budget import time_limited, time_share
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
 from gangproof.review.draws.drawing import Drawer
@@ -24,8 +24,9 @@ from gangproof.review.draws.pools import nodes_for_users
 from gangproof.review.draws.results import Breaking, BreakingGang, Draws, DrawsOutcome, Undecided
 from gangproof.review.draws.search import Shrinker, Tally, try_workloads, with_longer_searches
 from gangproof.review.draws.settings import SettingsTrials
-from gangproof.review.fixes.parts import Part
+from gangproof.review.fixes.parts import ClusterPart
 from gangproof.review.overview import with_unit
+from gangproof.runtime.deadline import OutOfTime
 from gangproof.runtime.english import counted
 from reference.cluster import Application, Cluster, User
 from reference.cluster.amounts import resource_name, show
@@ -235,7 +236,7 @@ def _without_gangs(source: Source) -> Source:
     while True:
         gangs = source.cluster.gangs()
         services = frozenset(name for name, gang in gangs.items() if gang.is_running_service and not gang.hold)
-        source = Part(gangs=services, other_nodes=frozenset(), is_independent=False).cut_from(source)
+        source = ClusterPart(gangs=services, other_nodes=frozenset(), is_independent=False).cut_from(source)
         if source.cluster.gangs().keys() == gangs.keys():
             return source
 

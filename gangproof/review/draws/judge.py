@@ -15,7 +15,7 @@ from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification import Question, Result, Verdict, Violation, verify
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import OutOfTime, time_left
+from gangproof.analysis.verification.budget import task_out_of_time, time_left
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload, gang_name
@@ -91,7 +91,7 @@ class Judge:
     def source_with(self, workload: Workload) -> Source:
         """Read the configuration again, together with the manifests of the workload."""
         if not time_left():
-            raise OutOfTime
+            raise task_out_of_time()
         source = self.source.changed((), more=map(value_field, self.manifests(workload)))
         cluster = replace(source.cluster, taken_at=None)  # the gangs are new, and have not waited since the snapshot
         return replace(source, cluster=cluster)
@@ -153,7 +153,7 @@ class Judge:
             states += _STATES_PER_POD * sum(gang.minimum for gang in cluster.gangs().values())
         found = verify(cluster, questions=questions, time_limit=time_left(), max_states=states, analysis=analysis)
         if found.timed_out and not any(result.verdict is Verdict.VIOLATED for result in found.results):
-            raise OutOfTime
+            raise task_out_of_time()
         return {result.question: result for result in found.results}
 
 

@@ -17,7 +17,7 @@ from typing import Final
 from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import Budget, Exhausted, OutOfTime, time_left
+from gangproof.analysis.verification.budget import Budget, Exhausted, task_out_of_time, time_left
 from gangproof.analysis.verification.runs import DefaultRuns
 from gangproof.review.draws.drawing import Drawer
 from gangproof.review.draws.gangs import DrawnGang, Workload
@@ -143,7 +143,7 @@ class _Play:
                 for name in self._working(state):
                     starts.setdefault(name, self._now)
         if not time_left():
-            raise OutOfTime
+            raise task_out_of_time()
         return starts
 
     def _working(self, state: State) -> list[str]:

@@ -12,12 +12,13 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof.analysis.verification import Question, Verdict
-from gangproof.analysis.verification.budget import OutOfTime, time_left, time_share
+from gangproof.analysis.verification.budget import time_left, time_share
 from gangproof.review.draws.drawing import Drawer
 from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload
 from gangproof.review.draws.judge import Judge, Judgement
 from gangproof.review.draws.pools import Pool
+from gangproof.runtime.deadline import OutOfTime
 
 _SERIOUS: Final = (Flaw.DEADLOCK, Flaw.LOOP)
 _DRAWS_AFTER_MILD_FLAW: Final = 25

@@ -19,7 +19,7 @@ from typing import Final
 from gangproof.analysis.editing.edits import address, origin, remove
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.text import NotEditable
-from gangproof.analysis.verification.budget import OutOfTime
+from gangproof.analysis.verification.budget import task_out_of_time
 from gangproof.review.draws.drawing import Drawer
 from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import Workload
@@ -33,8 +33,9 @@ from gangproof.review.fixes.forecast import remedies_of
 from gangproof.review.fixes.patches import base_directory, patched_texts, unified_diff
 from gangproof.review.fixes.plan import Plan, Refused
 from gangproof.review.instructions import Instructions
+from gangproof.runtime.deadline import OutOfTime
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk
+from gangproof.systems.remedies.setting import Risk, SettingChange
 from reference.cluster import Reason
 from reference.errors import InputError, series
 from reference.manifests.core.objects import CORE
@@ -48,7 +49,7 @@ _MAX_CHANGES: Final = 3
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Candidate:
-    changes: tuple[Change, ...] = ()
+    changes: tuple[SettingChange, ...] = ()
     witnesses: tuple[Workload, ...] = ()
     """The workloads that it is meant to mend. They are tried first, since they are the likeliest to refute it."""
 
@@ -211,7 +212,7 @@ class SettingsTrials:
                     continue
                 of_witnesses = try_workloads(judge, drawer, len(candidate.witnesses), first=candidate.witnesses)
                 if of_witnesses.timed_out:
-                    raise OutOfTime
+                    raise task_out_of_time()
                 if of_witnesses.worst or of_witnesses.undecided.isdisjoint(candidate.witnesses):
                     yield candidate, judge, of_witnesses
                 else:
@@ -226,7 +227,7 @@ class SettingsTrials:
     def _tally(self, candidate: _Candidate, judge: Judge, stop_at: Sequence[Flaw]) -> Tally:
         tally = try_workloads(judge, self._new_drawer(judge), self._count, first=candidate.witnesses, stop_at=stop_at)
         if tally.timed_out:
-            raise OutOfTime
+            raise task_out_of_time()
         return tally
 
     def _second_best(self, failed: Sequence[_Trial]) -> _Trial | None:
@@ -249,11 +250,11 @@ class SettingsTrials:
             if is_new and taken.isdisjoint(edited_places(changes)):
                 yield replace(base, changes=(*base.changes, *changes))
 
-    def _against_loop(self, judge: Judge, workload: Workload) -> Iterator[list[Change]]:
+    def _against_loop(self, judge: Judge, workload: Workload) -> Iterator[list[SettingChange]]:
         if judge.judgement(workload).loops:
             yield from ([change] for change in self._remedies(_scope_of(judge, workload)).against_loop())
 
-    def _against_violation(self, judge: Judge, flaw: Flaw, workload: Workload) -> Iterator[list[Change]]:
+    def _against_violation(self, judge: Judge, flaw: Flaw, workload: Workload) -> Iterator[list[SettingChange]]:
         if flaw.question is None:
             return
         result = judge.judgement(workload).results[flaw.question]
@@ -267,7 +268,7 @@ class SettingsTrials:
                 yield list(filter(self._is_setting, changes))
         yield from ([removal] for removal in _quota_removals(scope))
 
-    def _is_setting(self, change: Change) -> bool:
+    def _is_setting(self, change: SettingChange) -> bool:
         """Return whether it changes the configuration alone."""
         if change.risk in (Risk.WORKLOAD, Risk.NODES) or change.resubmits or change.deletes or change.requeues:
             return False
@@ -302,14 +303,14 @@ def _scope_of(judge: Judge, workload: Workload) -> Scope:
     return Scope(source, None, {status.name: Reason("it may not start") for status in statuses})
 
 
-def _quota_removals(scope: Scope) -> Iterator[Change]:
+def _quota_removals(scope: Scope) -> Iterator[SettingChange]:
     """A ResourceQuota also counts the pods that wait, so enough gangs fill one of any size. Raising it is no remedy."""
     namespaces = {gang.namespace for gang in scope.gangs}
     for quota in scope.index.of(CORE, "ResourceQuota"):
         stated = section(quota.spec, "hard").mapping()
         keys = [key for key in stated if scope.need.amount(base_name(quota_resource(key)))]
         if keys and quota.namespace in namespaces:
-            yield Change(
+            yield SettingChange(
                 f"remove {series(keys)} from ResourceQuota {quota.full_name}",
                 Risk.SCHEDULER,
                 tuple(remove(quota.spec, "hard", key) for key in keys),

@@ -23,8 +23,8 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.priorities import number
 from reference.manifests.core.templates import section, text_at
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.kueue import GROUP as KUEUE
-from reference.manifests.notices import Notices
 from reference.manifests.quantity import base_name
 from reference.manifests.volcano import GROUP as VOLCANO
 from reference.manifests.yunikorn.placement import PlacementManager
@@ -184,7 +184,7 @@ def _volcano_queues(source: Source) -> list[str]:
 
 def _yunikorn_tenants(source: Source, namespaces: list[str]) -> Iterator[Tenant]:
     config = find_queues(
-        source.collection.config_files.queue_files, source.collection.config_files.queue_config_maps, Notices()
+        source.collection.config_files.queue_files, source.collection.config_files.queue_config_maps, Diagnostics()
     )
     leaves = [leaf.name for leaf in source.cluster.queues.leaves()]
     tenants = list(_in_namespaces(leaves, namespaces))

@@ -16,7 +16,7 @@ from gangproof.review.fixes.results import Fix
 from gangproof.review.fixes.trials import Trials
 from gangproof.systems.remedies.node_pools import only_waits_for_nodes
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting
+from gangproof.systems.remedies.setting import Remedy, Risk, Setting, SettingChange
 
 MAX_CAUSES: Final = 5
 """How many causes in a row one fix may remove."""
@@ -29,7 +29,7 @@ Values = tuple[tuple[Setting, int], ...]
 """Settings with their steps. Step 0 leaves a setting as it is."""
 
 
-def changes_of(values: Values) -> list[Change]:
+def changes_of(values: Values) -> list[SettingChange]:
     """Return the different changes that the settings make at their steps."""
     return list({change.text: change for change in (each.at(step) for each, step in values if step)}.values())
 
@@ -107,7 +107,7 @@ class Candidates:
                 heapq.heappush(self._heap, Candidate(risk, depth, next(self._numbers), goal, base, remedy))
 
 
-def edited_places(changes: Iterable[Change]) -> set[object]:
+def edited_places(changes: Iterable[SettingChange]) -> set[object]:
     """Return the values that changes replace."""
     edits = (edit for each in changes for edit in each.edits if END not in edit.keys)
     return {(address(each), each.path) for each in edits}

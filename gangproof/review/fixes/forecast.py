@@ -15,21 +15,21 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.work import identity
+from gangproof.analysis.first_idle import starts_in
 from gangproof.analysis.inquiry import investigate
-from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlooks.diagnoses import Outlooks
 from gangproof.analysis.profiles.registry import default_policy, profile_of
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
-from gangproof.review.fixes.parts import Part, part_of
+from gangproof.review.fixes.parts import ClusterPart, part_of
 from gangproof.review.fixes.results import PendingPods
 from gangproof.review.fixes.rollout import Rollout
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.deletions import leaks
 from gangproof.systems.remedies.scope import Scope, is_small
-from gangproof.systems.remedies.setting import Change
+from gangproof.systems.remedies.setting import SettingChange
 from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, Gang, Model, State
@@ -67,7 +67,7 @@ def as_changed(cluster: Cluster) -> Cluster:
     return replace(cluster, taken_at=None, statuses=statuses)
 
 
-def after_changes(source: Source, edited: Cluster, changes: Iterable[Change]) -> Cluster:
+def after_changes(source: Source, edited: Cluster, changes: Iterable[SettingChange]) -> Cluster:
     """Return the ``edited`` cluster ``as_changed``, with what the scheduler has decided for good in ``source``."""
     restarted = {work.gang for change in changes for work in change.resubmits}
     return remedies_of(source.cluster).remembering(source, as_changed(edited), restarted)
@@ -222,7 +222,7 @@ class Forecast:
         if analysis.contention.is_uncontended(gang):
             return set()
         is_complete = self._has_all_openings
-        if (end := analysis.opening.overtaken([gang]).get(gang)) is None:
+        if (end := analysis.first_idle.overtaken([gang]).get(gang)) is None:
             return set() if is_complete else None
         served = {name for step in end.steps if step.event in (Event.BIND, Event.ENQUEUE) for name in step.gangs}
         return served - {gang} or {gang}
@@ -230,19 +230,19 @@ class Forecast:
     def openings(self) -> tuple[list[State], bool]:
         """Return the outcomes of what the scheduler does before any work ends, and whether these are all."""
         is_complete = self._has_all_openings
-        return [self.present, *self.analysis.opening.ends], is_complete
+        return [self.present, *self.analysis.first_idle.ends], is_complete
 
     @cached_property
     def _has_all_openings(self) -> bool:
         try:
-            return self.analysis.opening.is_complete(Budget(self._seconds, sys.maxsize))
+            return self.analysis.first_idle.is_complete(Budget(self._seconds, sys.maxsize))
         except Exhausted:
             return False
 
     @property
     def orders_before_any_end(self) -> int:
         """How many outcomes are known of what the scheduler does before any work ends."""
-        return max(len(self.analysis.opening.ends), 1)
+        return max(len(self.analysis.first_idle.ends), 1)
 
     @cached_property
     def leaks(self) -> set[str]:
@@ -297,7 +297,7 @@ class Forecast:
         if not (self.may_evict and self.cluster.applications):
             return self.victims, set()
         unproved = set() if self._has_all_openings else self._owners(self.analysis.at_risk.pods)
-        found = self.victims | self.victims_in(self.analysis.opening.ends)
+        found = self.victims | self.victims_in(self.analysis.first_idle.ends)
         return found, unproved - found
 
     @cached_property
@@ -310,7 +310,7 @@ class Forecast:
                 return True
         return rules is None or rules.evicts()
 
-    def part_with(self, gangs: Collection[str]) -> Part | None:
+    def part_with(self, gangs: Collection[str]) -> ClusterPart | None:
         """Return the part of the cluster that these gangs can affect, unless that is all of it."""
         return part_of(self.analysis, gangs)
 

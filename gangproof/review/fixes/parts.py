@@ -14,7 +14,7 @@ from reference.manifests.core.templates import text_at
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class ClusterPart:
     """Gangs that share no node and no quota with the others, however many copies of them arrive."""
 
     gangs: frozenset[str]
@@ -33,7 +33,7 @@ class Part:
         return source.changed(map(delete, (*(each.field for each in gone), *nodes)))
 
 
-def part_of(analysis: Analysis, names: Collection[str]) -> Part | None:
+def part_of(analysis: Analysis, names: Collection[str]) -> ClusterPart | None:
     """Return the part with these gangs, or None if that is the whole cluster."""
     model = analysis.model
     state, inside, others = model.snapshot, set[str](), set[Hashable]()
@@ -46,4 +46,4 @@ def part_of(analysis: Analysis, names: Collection[str]) -> Part | None:
         return None
     nodes = frozenset(node.name for node in model.cluster.nodes if node.name in others)
     is_coupled = model.scheduler.is_coupled([gang for name, gang in state.gangs.items() if name in inside])
-    return Part(frozenset(inside), nodes, not is_coupled)
+    return ClusterPart(frozenset(inside), nodes, not is_coupled)

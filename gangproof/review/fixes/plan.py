@@ -9,17 +9,27 @@ from typing import Any, Final, NamedTuple
 
 from gangproof.analysis.editing.edits import Addition, Edit, edited, value_at
 from gangproof.analysis.editing.source import Source
-from gangproof.analysis.editing.steps import FILE, INTO, Attachment, Phase, Step, kubectl, operations, retries, target
+from gangproof.analysis.editing.steps import (
+    FILE,
+    INTO,
+    ApplyPhase,
+    ApplyStep,
+    Attachment,
+    kubectl,
+    operations,
+    retries,
+    target,
+)
 from gangproof.analysis.editing.text import as_json
 from gangproof.analysis.editing.work import Work, submitter, work_of
 from gangproof.review.fixes.patches import ObjectPatch
 from gangproof.systems.remedies.base import Remedies
-from gangproof.systems.remedies.setting import Change
+from gangproof.systems.remedies.setting import SettingChange
 from reference.manifests.core.objects import Object, is_stored
 from reference.parsing.pruning import REMOVED
 
-_Moment = tuple[Phase, int]
-_DELAYS: Final = (Phase.RESTART, Phase.WAIT)
+_Moment = tuple[ApplyPhase, int]
+_DELAYS: Final = (ApplyPhase.RESTART, ApplyPhase.WAIT)
 
 
 class Refused(Exception):
@@ -43,25 +53,25 @@ class _Timeline:
 
     def __init__(self, paused: Sequence[Work]) -> None:
         self._paused = paused
-        self.starts: dict[str, _Moment] = {work.title: (Phase.START, i) for i, work in enumerate(paused)}
-        self._stops: dict[str, _Moment] = {title: (Phase.STOP, i) for title, (_, i) in self.starts.items()}
+        self.starts: dict[str, _Moment] = {work.title: (ApplyPhase.START, i) for i, work in enumerate(paused)}
+        self._stops: dict[str, _Moment] = {title: (ApplyPhase.STOP, i) for title, (_, i) in self.starts.items()}
         self.edits: list[tuple[_Moment, Edit]] = []
         self._additions: list[tuple[_Moment, Addition]] = []
         self.tightening: list[_Moment] = []
         """The moments at which a rule may become stricter."""
 
-    def add_results(self, change: Change, last: _Moment) -> None:
+    def add_results(self, change: SettingChange, last: _Moment) -> None:
         """Add what follows from the ``last`` step of a change. New nodes come one at a time."""
         self.edits += [(last, each) for each in change.effects]
         for each in change.additions:
             is_node = each.value.get("kind") == "Node"
-            self._additions.append(((Phase.GROW, len(self._additions)) if is_node else last, each))
+            self._additions.append(((ApplyPhase.GROW, len(self._additions)) if is_node else last, each))
 
     def stages(self, *, has_wait: bool) -> Iterator[Stage]:
         """Yield the stage at each moment but the last."""
         changes = (at for at, _ in (*self.edits, *self._additions))
         for now, following in itertools.pairwise(sorted({*changes, *self._stops.values(), *self.starts.values()})):
-            yield self._stage(now, waits=has_wait and now[0] < Phase.WAIT < following[0])
+            yield self._stage(now, waits=has_wait and now[0] < ApplyPhase.WAIT < following[0])
 
     def _stage(self, now: _Moment, *, waits: bool) -> Stage:
         stopped = [work for work in self._paused if self._stops[work.title] <= now or not work.is_live]
@@ -78,7 +88,7 @@ class _Timeline:
 class Plan:
     """Changes of ``source``, under the rules of its system."""
 
-    def __init__(self, source: Source, changes: Sequence[Change], rules: type[Remedies]) -> None:
+    def __init__(self, source: Source, changes: Sequence[SettingChange], rules: type[Remedies]) -> None:
         changes = rules.completed(source, changes)
         self.changes, self._source, self._rules = tuple(changes), source, rules
         self._own = [edit for each in changes for edit in each.edits]
@@ -153,30 +163,32 @@ class Plan:
         return list(timeline.stages(has_wait=bool(live)))
 
     def _add_change(
-        self, timeline: _Timeline, number: int, change: Change, patched: Mapping[tuple[str, ...], _Moment]
+        self, timeline: _Timeline, number: int, change: SettingChange, patched: Mapping[tuple[str, ...], _Moment]
     ) -> None:
         """Give each part of a change the moment at which the scheduler sees it. ``patched`` has each patch's."""
         moments: list[_Moment] = [(each.phase, number) for each in change.steps if each.phase not in _DELAYS]
         returns = [timeline.starts[work.title] for work in (*change.resubmits, *change.requeues)]
-        reloads = [each for each in moments if each[0] is Phase.RELOAD]
+        reloads = [each for each in moments if each[0] is ApplyPhase.RELOAD]
         for edit in change.edits:
             obj = self._source.object_of(edit)
             if obj and obj.number in self._owners and returns:
                 moment = max(returns)
             else:
-                moment = max([patched.get(target(obj), (Phase.PATCH, 0)) if obj else (Phase.CONFIGURE, 0), *reloads])
+                moment = max(
+                    [patched.get(target(obj), (ApplyPhase.PATCH, 0)) if obj else (ApplyPhase.CONFIGURE, 0), *reloads]
+                )
             timeline.edits.append((moment, edit))
             moments.append(moment)
-        timeline.add_results(change, max(returns if change.requeues else moments, default=(Phase.PATCH, 0)))
+        timeline.add_results(change, max(returns if change.requeues else moments, default=(ApplyPhase.PATCH, 0)))
         if not change.only_relaxes:
-            timeline.tightening += (at for at in moments if at[0] < Phase.GROW)
+            timeline.tightening += (at for at in moments if at[0] < ApplyPhase.GROW)
 
-    def is_patched(self, change: Change) -> bool:
+    def is_patched(self, change: SettingChange) -> bool:
         """Return whether patches alone make this change."""
         objects = map(self._source.object_of, change.edits)
         return not (change.steps or change.resubmits) and bool(self.patches) and all(map(self._has_patch, objects))
 
-    def steps(self) -> tuple[Step, ...]:
+    def steps(self) -> tuple[ApplyStep, ...]:
         """Return what to do to the cluster, in order."""
         found = [step for each in self.changes for step in each.steps]
         for patch in self.patches:
@@ -187,16 +199,18 @@ class Plan:
             objects = [self._source.object_of(edit) for edit in each.edits]
             if not all(self._has_patch(o) or (o and o.number in self._owners) for o in objects):
                 is_configuration = all(o is None or o.kind == "ConfigMap" for o in objects)
-                found.append(Step(Phase.CONFIGURE if is_configuration else Phase.PATCH, by_hand=each.text))
+                found.append(
+                    ApplyStep(ApplyPhase.CONFIGURE if is_configuration else ApplyPhase.PATCH, by_hand=each.text)
+                )
         found += [step for work in self._resubmitted for step in self._resubmission(work)]
         found += self._retries()
         phases = {each.phase for each in found}
-        if Phase.CONFIGURE in phases and Phase.RESTART not in phases and max(phases) > Phase.RESTART:
+        if ApplyPhase.CONFIGURE in phases and ApplyPhase.RESTART not in phases and max(phases) > ApplyPhase.RESTART:
             found += self._rules.reload(self._source)
         ordered = sorted(dict.fromkeys(found), key=lambda step: step.phase)
         return tuple(step.in_context(self._source.cluster.kubectl_context) for step in ordered)
 
-    def _retries(self) -> list[Step]:
+    def _retries(self) -> list[ApplyStep]:
         """A controller whose pods were refused backs off for up to 17 minutes, or until its object changes."""
         rules = (obj for obj, _ in self._changed.values() if obj.kind in ("ResourceQuota", "LimitRange"))
         spaces, source = {each.namespace for each in rules}, self._source
@@ -206,34 +220,34 @@ class Plan:
         controlled = (each for work in works for each in _controllers(work))
         return retries(controlled, repr([each.text for each in self.changes]))
 
-    def _resubmission(self, work: Work) -> Iterator[Step]:
+    def _resubmission(self, work: Work) -> Iterator[ApplyStep]:
         """The new object is made from the live one, because a snapshot has no images or commands."""
         owners = list(filter(None, (self._source.object_at(each.field) for each in work.owners)))
         if not work.is_live:
-            yield Step(Phase.START, by_hand=f"submit {work.title} from the changed files")
+            yield ApplyStep(ApplyPhase.START, by_hand=f"submit {work.title} from the changed files")
             return
         if not all(is_stored(each.field) and not (each.kind == "Pod" and any(each.owners())) for each in owners):
             texts = "; ".join(each.text for each in self.changes if any(w.title == work.title for w in each.resubmits))
-            yield Step(Phase.START, by_hand=texts)
+            yield ApplyStep(ApplyPhase.START, by_hand=texts)
             return
         for each in owners:
             new = self._new_owners.get(each.number)
             changes = list(operations(each.field.value, new[1])) if new else []
             file, saved = Attachment(".resubmit", as_json(changes, 2) + "\n", " ".join(target(each))), f"{FILE}.new"
             patch = ("patch", *target(each), "--type=json", f"--patch-file={FILE}", "--dry-run=client", "--output=json")
-            yield kubectl(Phase.CREATE, *patch, INTO, saved, attachment=file)
+            yield kubectl(ApplyPhase.CREATE, *patch, INTO, saved, attachment=file)
             yield from work.deletion([each])
-            yield kubectl(Phase.START, "create", "-f", saved, *submitter(each)[0], attachment=file)
-        yield Step(Phase.WAIT, ("sleep", str(self._rules.seconds_to_forget)))
+            yield kubectl(ApplyPhase.START, "create", "-f", saved, *submitter(each)[0], attachment=file)
+        yield ApplyStep(ApplyPhase.WAIT, ("sleep", str(self._rules.seconds_to_forget)))
 
-    def _phase(self, patch: ObjectPatch) -> Phase:
+    def _phase(self, patch: ObjectPatch) -> ApplyPhase:
         if patch.target[0].startswith("configmap/"):
-            return Phase.CONFIGURE
+            return ApplyPhase.CONFIGURE
         own = (
             c for c in self.changes for e in c.edits if (o := self._source.object_of(e)) and target(o) == patch.target
         )
         grows = any(each.value.get("kind") == "Node" for each in self.additions)
-        return Phase.ADMIT if grows and all(each.needs_nodes for each in own) else Phase.PATCH
+        return ApplyPhase.ADMIT if grows and all(each.needs_nodes for each in own) else ApplyPhase.PATCH
 
 
 def _controllers(work: Work) -> Iterator[Object]:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from gangproof.analysis.conditions import Condition
-from gangproof.analysis.editing.steps import Step
+from gangproof.analysis.editing.steps import ApplyStep
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.review.fixes.patches import ObjectPatch
 from gangproof.systems.remedies.setting import Risk
@@ -36,7 +36,7 @@ class Fix:
     patches: tuple[ObjectPatch, ...]
     manual: tuple[str, ...] = ()
     """The changes that no patch of a live object can make."""
-    steps: tuple[Step, ...] = ()
+    steps: tuple[ApplyStep, ...] = ()
     """All that an operator does to the cluster, in order. The patches are among them."""
     unblocks: tuple[str, ...] = ()
     """Gangs that are better off, and start at the latest when other work has finished, in whatever order."""

@@ -16,19 +16,20 @@ from gangproof.analysis.editing.text import NotEditable
 from gangproof.analysis.policies import policy_doubts, without_policies
 from gangproof.analysis.slots import occupants, room
 from gangproof.analysis.verification import Question, Result, Verdict
-from gangproof.analysis.verification.budget import OutOfTime, clock, interrupted_at, time_left
+from gangproof.analysis.verification.budget import clock, interrupted_at, task_out_of_time, time_left
 from gangproof.review.fixes.candidates import MAX_CAUSES, Candidate, Candidates, Values, changes_of
 from gangproof.review.fixes.forecast import Forecast, Prospect
 from gangproof.review.fixes.goals import Goal, problem_goals, waiting_goals
 from gangproof.review.fixes.obstacles import Obstacle, pods_left
-from gangproof.review.fixes.parts import Part
+from gangproof.review.fixes.parts import ClusterPart
 from gangproof.review.fixes.ranking import blocks_other_gangs, is_harmless, rank
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.fixes.sizes import first_sizes, smallest
 from gangproof.review.fixes.trial import Trial
 from gangproof.review.fixes.trials import Trials
+from gangproof.runtime.deadline import OutOfTime
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change
+from gangproof.systems.remedies.setting import SettingChange
 from reference.errors import InputError
 
 MAX_ALTERNATIVES: Final = 3
@@ -90,7 +91,7 @@ def fixes_of(
     return Fixes(tuple(problems), trials.describer.base, quick)
 
 
-def _in_words(changes: Sequence[Change]) -> str:
+def _in_words(changes: Sequence[SettingChange]) -> str:
     first, *others = changes
     return f"{first.text}, with related changes" if others else first.text
 
@@ -137,7 +138,7 @@ class _FixSearch:
         self._solutions: list[tuple[Trial, set[str]]] = []
         """The fixes so far, each with the gangs that it was made for."""
         self._trial_of: dict[tuple[str, ...], Trial] = {}
-        self._parts: dict[Part, _FixSearch] = {}
+        self._parts: dict[ClusterPart, _FixSearch] = {}
         self._is_undecided = False
         """Whether the time limit has cut a trial of the current problem short."""
         self._gave_up = False
@@ -251,7 +252,7 @@ class _FixSearch:
         if is_proved and trials.is_small and not _is_for_named_gang(goal):
             return
         if clock() >= self._cutoff:
-            raise OutOfTime
+            raise task_out_of_time()
         if local := self._found_in_part(goal, first.scope):
             yield local
         else:

@@ -8,10 +8,10 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
-from gangproof.analysis.verification.budget import OutOfTime
 from gangproof.review.fixes.candidates import Values, changes_of
 from gangproof.review.fixes.trial import Trial
 from gangproof.review.fixes.trials import Trials
+from gangproof.runtime.deadline import OutOfTime
 from gangproof.systems.remedies.setting import Remedy, Risk
 
 _FEW_STEPS: Final = 3

@@ -9,7 +9,7 @@ from gangproof.analysis.verification import Question
 from gangproof.review.fixes.forecast import Forecast, remedies_of
 from gangproof.review.fixes.plan import Plan
 from gangproof.review.fixes.results import Fix
-from gangproof.systems.remedies.setting import Change
+from gangproof.systems.remedies.setting import SettingChange
 from reference.cluster import Caveat, Reason
 
 
@@ -17,7 +17,7 @@ from reference.cluster import Caveat, Reason
 class Trial:
     """The cluster after ``plan``."""
 
-    changes: Sequence[Change]
+    changes: Sequence[SettingChange]
     plan: Plan
     after: Forecast
     names: Mapping[str, str]

@@ -3,7 +3,7 @@
 A trial edits the manifests as the fix would, reads them again, and analyses the result like any other cluster. So a
 fix cannot rely on anything that the user's files would not say. To try "raise the quota from 4 to 5", for example:
 
-1. A `Plan` turns that `Change` into edits: the 5 is written into a copy of queues.yaml.
+1. A `Plan` turns that `SettingChange` into edits: the 5 is written into a copy of queues.yaml.
 2. The copy is read again, which gives a `Source`: the manifests, and the cluster that they describe.
 3. That cluster gets a `Forecast`. This is its analysis, which searches only when it is asked for a verdict.
 4. The change is refused if it would do harm, such as losing a *gang*, a group of pods that must start together.
@@ -23,7 +23,7 @@ from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.text import NotEditable
 from gangproof.analysis.policies import policy_doubts, without_policies
 from gangproof.analysis.verification import Question, Verdict
-from gangproof.analysis.verification.budget import OutOfTime, clock
+from gangproof.analysis.verification.budget import clock, task_out_of_time
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.review.fixes.describer import Describer
 from gangproof.review.fixes.forecast import Forecast, after_changes, remedies_of
@@ -34,7 +34,7 @@ from gangproof.review.fixes.stage_models import StageModels
 from gangproof.review.fixes.trial import Trial
 from gangproof.systems.remedies.node_pools import is_visible_to_autoscaler
 from gangproof.systems.remedies.scope import is_small, size_of
-from gangproof.systems.remedies.setting import Change
+from gangproof.systems.remedies.setting import SettingChange
 from reference.cluster import Cluster
 from reference.errors import InputError, sample
 
@@ -73,19 +73,19 @@ class Trials:
 
     # --- making a trial ---
 
-    def run(self, changes: Sequence[Change]) -> Trial | Refusal:
+    def run(self, changes: Sequence[SettingChange]) -> Trial | Refusal:
         """Return the trial of these changes, or the first reason to refuse them. Raises OutOfTime."""
         key = tuple(sorted(change.text for change in changes))
         if key in self._tried:
             return self._tried[key]
         if clock() >= self.deadline:
-            raise OutOfTime
+            raise task_out_of_time()
         outcome = self._run(changes)
         if len(self._tried) * self.size < _MAX_KEPT:
             self._tried[key] = outcome
         return outcome
 
-    def _run(self, changes: Sequence[Change]) -> Trial | Refusal:
+    def _run(self, changes: Sequence[SettingChange]) -> Trial | Refusal:
         before = self.before
         if not self._autoscaler_sees_pods(changes):
             return "the node autoscaler sees no pods that need nodes"
@@ -122,7 +122,7 @@ class Trials:
         rollout = partial(self._stage_models.rollout, plan)
         return Forecast(changed, self._seconds, rollout=rollout, is_trial=True)
 
-    def _autoscaler_sees_pods(self, changes: Sequence[Change]) -> bool:
+    def _autoscaler_sees_pods(self, changes: Sequence[SettingChange]) -> bool:
         """Return False if the changes count on an autoscaler to launch nodes, but it would see no pod that needs them.
 
         For example, a job that Kueue has not admitted has no pods yet. The other changes may get it admitted, so they
@@ -167,7 +167,7 @@ class Trials:
 # A gang that is lost or turned away cannot violate any check, but that is no fix. Both functions return "" if none is.
 
 
-def _lost_gangs(missing: set[str], changes: Sequence[Change]) -> Refusal:
+def _lost_gangs(missing: set[str], changes: Sequence[SettingChange]) -> Refusal:
     """Name the gangs that are ``missing`` afterwards, although no change deletes them."""
     may_be_merged = any(change.resubmits for change in changes)  # single pods may have come back as one gang
     return f"{sample(sorted(missing))} would be lost" if missing and not may_be_merged else ""

@@ -122,7 +122,7 @@ def what_if(
         from gangproof.review.page import render
 
         write_text(Path(output), render(comparison.after, comparison), OutputKind.PAGE)
-    warnings = found.after.collection.notices.result()
+    warnings = found.after.collection.diagnostics.result()
     if unused := known.unmatched():
         warnings += (
             input_warning(f"no workload matches {sample(unused)}", str(durations), code=InputCode.UNUSED_OPTION),
@@ -154,7 +154,7 @@ def _snapshot(inputs: Sequence[str], system: str | None, *, only_submits: bool) 
         source = Documents.parse(inputs)
         if not source.has_settings:
             loaded = load_manifests(inputs, system=system)
-            source.collection.notices.extend(loaded.warnings)
+            source.collection.diagnostics.extend(loaded.warnings)
             return Source(source.collection, source.paths, loaded.cluster)
         if not (only_submits and source.collection.nodes):
             source = source.assembled(System(system) if system else None)
@@ -245,8 +245,7 @@ def _one_gang(cluster: Cluster, name: str) -> str:
 
 
 def _compared(found: Changed, forecast: Forecast, seconds: float) -> Changes:
-    from gangproof.review.build import Budget as ReviewBudget
-    from gangproof.review.build import build
+    from gangproof.review.build import ReviewLimits, build
     from gangproof.review.difference import compare_reviews
     from gangproof.review.subject import subject_of
 
@@ -254,7 +253,7 @@ def _compared(found: Changed, forecast: Forecast, seconds: float) -> Changes:
     after = replace(
         subject_of(found.after), question=found.cluster, title=f"if you {' and '.join(found.texts) or 'wait'}"
     )
-    budget = ReviewBudget(check_seconds=seconds, place_seconds=seconds)
+    budget = ReviewLimits(check_seconds=seconds, place_seconds=seconds)
     if found.cluster.applications:
         with time_share(1 / 3):  # the reviews may leave no time for the races
             forecast.openings()

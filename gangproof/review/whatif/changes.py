@@ -199,8 +199,8 @@ def _blaming(targets: Sequence[tuple[Field, Field]]) -> Iterator[None]:
 
 def _refuse_skipped(before: Documents, after: Source, targets: Sequence[tuple[Field, Field]]) -> None:
     """A live object that cannot be read is skipped. If a patch is the cause, the API server would refuse that."""
-    known = {(each.where, each.cause) for each in before.collection.notices.errors}
-    for error in after.collection.notices.errors:
+    known = {(each.where, each.cause) for each in before.collection.diagnostics.errors}
+    for error in after.collection.diagnostics.errors:
         if (error.where, error.cause) not in known and (own := blamed(error, targets)):
             raise own
 
@@ -210,7 +210,7 @@ def _gangs_of(source: Source, manifests: Sequence[Field]) -> list[str]:
 
     def is_new(gang: str) -> bool:
         fields = (
-            collection.notices.source(PlaceOf.GANG, gang),
+            collection.diagnostics.source(PlaceOf.GANG, gang),
             *(pod.source for pod in collection.derived.members.get(gang, ())),
         )
         return any(each is not None and each.document in documents for each in fields)
@@ -257,7 +257,7 @@ def _model_node(source: Source, like: str) -> tuple[Node, Field | None]:
         raise others[0].invalid("the file must have one Node and nothing else")
     if (kind := first.need("kind", "the kind Node")).value != "Node":
         raise kind.error("the kind Node")
-    return read_node(first, source.collection.notices), first
+    return read_node(first, source.collection.diagnostics), first
 
 
 def _nodes(cluster: Cluster, name: str) -> list[Node]:

@@ -46,7 +46,7 @@ def unanswered(source: Source, manifests: Sequence[Field]) -> Iterator[str]:
     pods = [pod for gang in gangs for pod in collection.derived.members.get(gang, ())]
     workloads = list({id(pod.workload): pod.workload for pod in pods if pod.workload}.values())
     in_gangs = (
-        *(collection.notices.source(PlaceOf.GANG, gang) for gang in gangs),
+        *(collection.diagnostics.source(PlaceOf.GANG, gang) for gang in gangs),
         *(pod.source for pod in pods),
         *(workload.source.field for workload in workloads),
     )

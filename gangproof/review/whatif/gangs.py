@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.first_idle import starts_in
 from gangproof.analysis.losses import losses, uncertain_losses, with_fragile_pods_pinned
-from gangproof.analysis.opening import starts_in
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.start_status import Start, StartStatus
 from gangproof.analysis.verification.analysis import Analysis

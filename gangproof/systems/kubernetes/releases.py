@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
+from gangproof.analysis.profiles.releases import Difference, Prediction, ReleaseEffect, Releases
 from reference.cluster import Application
 from reference.schedulers.kubernetes.api import MAX_LEVELS
 
@@ -27,7 +27,7 @@ def _depends_on_ranking(now: Prediction) -> bool:
     )
 
 
-def _ranking_nodes(effect: Effect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
+def _ranking_nodes(effect: ReleaseEffect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
     """Other nodes and victims for one PodGroup change the room of all gangs, so it affects all ``gangs`` or none."""
 
     def affected(now: Prediction) -> list[Application]:
@@ -47,21 +47,21 @@ RELEASES: Final = Releases(
             "has no CompositePodGroups",
             "KEP-6012",
             ("1.37.0",),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             lambda now: [app for app in now.cluster.applications if app.composites],
         ),
         Difference(
             "may preempt for single pods rather than for a whole group",
             "KEP-5710",
             ("1.37.0",),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             lambda now: [app for app in now.evicting() if app.is_gang and app.members > 1],
         ),
         Difference(
             "also respects a PodDisruptionBudget with an empty selector when it chooses victims",
             "kubernetes#141785",
             (),
-            Effect.VICTIMS,
+            ReleaseEffect.VICTIMS,
             lambda now: now.evicting() if now.cluster.disruption_budgets else (),
             since=("1.38.0",),
         ),
@@ -69,13 +69,14 @@ RELEASES: Final = Releases(
             "allows five levels of groups instead of four",
             "kubernetes#144193",
             (),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             lambda now: [app for app in now.pending() if len(app.composites) >= MAX_LEVELS],
             since=("1.38.0",),
         ),
         _ranking_nodes(
-            Effect.BLOCKS, lambda now: [app for app in now.cluster.applications if app.name in now.placement.admitted]
+            ReleaseEffect.BLOCKS,
+            lambda now: [app for app in now.cluster.applications if app.name in now.placement.admitted],
         ),
-        _ranking_nodes(Effect.ADMITS, Prediction.pending),
+        _ranking_nodes(ReleaseEffect.ADMITS, Prediction.pending),
     ),
 )

@@ -7,11 +7,11 @@ from dataclasses import replace
 from typing import Any, Final
 
 from gangproof.analysis.editing.edits import END, Edit, assign
-from gangproof.analysis.editing.steps import Phase, Step, restart, retries
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep, restart, retries
 from gangproof.analysis.editing.text import as_yaml
 from gangproof.systems.remedies.namespaces import selected_by
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of
 from reference.cluster import ReasonCode
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.templates import section, text_at
@@ -27,10 +27,12 @@ _FEATURE_GATES: Final = {"sparkoperator.k8s.io/sparkapplication": "SparkApplicat
 
 def _reconfigured(scope: Scope, text: str, risk: Risk, edits: Sequence[Edit]) -> Setting:
     if (holder := scope.source.object_of(edits[0])) is None:
-        return one_of(Change(f"{text} in Kueue's Configuration, and restart Kueue", risk, tuple(edits)))
+        return one_of(SettingChange(f"{text} in Kueue's Configuration, and restart Kueue", risk, tuple(edits)))
     prefix = holder.name.removesuffix("-manager-config") if holder.name.endswith("-manager-config") else "kueue"
     steps = restart(f"{prefix}-controller-manager", holder.namespace)
-    return one_of(Change(f"{text} in ConfigMap {holder.full_name}, and restart Kueue", risk, tuple(edits), steps=steps))
+    return one_of(
+        SettingChange(f"{text} in ConfigMap {holder.full_name}, and restart Kueue", risk, tuple(edits), steps=steps)
+    )
 
 
 def _may_time_out_at_once(workload: Object) -> bool:
@@ -42,7 +44,7 @@ def with_retry(scope: Scope, cause: ReasonCode, setting: Setting) -> Setting:
     """Kueue looks at a job that it has skipped only when the job changes, or after a long back-off."""
     jobs = [job for gang, _ in scope.with_cause(cause) for job in scope.work(gang.name).owners if is_stored(job.field)]
 
-    def at(step: int) -> Change:
+    def at(step: int) -> SettingChange:
         change = setting.at(step)
         return replace(change, steps=(*change.steps, *retries(jobs, change.text)))
 
@@ -65,8 +67,8 @@ def block_admission(scope: Scope) -> Iterator[Setting]:
             "data": {"controller_manager_config.yaml": as_yaml(stock)},
         }
         text += f"{timeout} in Kueue's Configuration, and restart Kueue"
-        step = Step(Phase.RESTART, by_hand=text)
-        yield one_of(Change(text, Risk.SCHEDULER, (), (scope.source.addition(manifest),), (step,)))
+        step = ApplyStep(ApplyPhase.RESTART, by_hand=text)
+        yield one_of(SettingChange(text, Risk.SCHEDULER, (), (scope.source.addition(manifest),), (step,)))
         return
     if text_at(config, "apiVersion").endswith("/v1beta1"):
         wanted["enable"] = True

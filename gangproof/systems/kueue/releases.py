@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Release, Releases
+from gangproof.analysis.profiles.releases import Difference, Prediction, Release, ReleaseEffect, Releases
 from gangproof.systems.kueue.retries import behind_other_cohorts, behind_other_pods
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.flavor_quota import quota_tree
@@ -133,7 +133,7 @@ _OF_THE_MODELLED_RELEASE: Final = (
         "crashes under fair sharing when preemption cannot free enough in a ClusterQueue without a cohort",
         "kueue#10891",
         ("0.18.0",),
-        Effect.BLOCKS,
+        ReleaseEffect.BLOCKS,
         _after_a_crash,
         exposed=_fair_queues_without_a_cohort,
     ),
@@ -141,14 +141,14 @@ _OF_THE_MODELLED_RELEASE: Final = (
         "does not retry a topology-aware Workload when a Workload of another cohort frees its nodes",
         "pkg/cache/queue/manager.go",
         (),
-        Effect.BLOCKS,
+        ReleaseEffect.BLOCKS,
         behind_other_cohorts,
     ),
     Difference(
         "does not retry a topology-aware Workload when a pod without a topology assignment frees its nodes",
         "kueue#8709",
         ("0.18.5", "0.19.1"),
-        Effect.BLOCKS,
+        ReleaseEffect.BLOCKS,
         behind_other_pods,
     ),
 )
@@ -181,21 +181,21 @@ RELEASES: Final[Releases] = _KueueReleases(
             "can refuse a flavor if the pods select a label that only another flavor of its group declares",
             "kueue#12449",
             ("0.17.6", "0.18.2", "0.19.0"),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _selecting_a_label_of_some_flavors,
         ),
         Difference(
             "can fail to preempt for a topology-aware Workload that requests several resources",
             "kueue#10193",
             ("0.15.8", "0.16.5", "0.17.0"),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _preempting_for_a_topology,
         ),
         Difference(
             "swaps the meanings of PreemptionOverBorrowing and BorrowingOverPreemption",
             "kueue#9464",
             ("0.16.2", "0.17.0"),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             lambda now: [
                 app for app in now.cluster.applications if app.queue in _queues_with_a_preference(now.cluster)
             ],
@@ -205,7 +205,7 @@ RELEASES: Final[Releases] = _KueueReleases(
             "can prefer a flavor without victims to one that fits, so that a Workload stays pending",
             "kueue#13616",
             ("0.18.5", "0.19.1"),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             lambda now: (),  # the policy follows the running release
             exposed=_queues_with_a_preference,
         ),
@@ -214,7 +214,7 @@ RELEASES: Final[Releases] = _KueueReleases(
             "counts the Workloads of all flavors with a Topology that share a node",
             "feature gate TASHandleOverlappingFlavors",
             (),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             _on_overlapping_flavors,
             since=("0.18.0",),
         ),
@@ -222,7 +222,7 @@ RELEASES: Final[Releases] = _KueueReleases(
             "needs no room for a whole slice if the last one is incomplete",
             "kueue#15640",
             (),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             _with_an_incomplete_slice,
             since=("0.18.10", "0.19.6", "0.20.0"),
         ),
@@ -230,7 +230,7 @@ RELEASES: Final[Releases] = _KueueReleases(
             "looks for other victims at once if an earlier preemptor of the same cycle has taken some",
             "kueue#13863",
             (),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             _competing_for_victims,
             since=("0.20.0",),
         ),
@@ -238,7 +238,7 @@ RELEASES: Final[Releases] = _KueueReleases(
             "takes a RayCluster for ready once its head is, so no timeout frees the room of one that lacks workers",
             "kueue#17591",
             (),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _beside_a_ray_cluster,
             since=("0.21.0",),
         ),

@@ -8,9 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
-from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
-from reference.cluster import Caveat
-from reference.cluster import Effect as CaveatEffect
+from gangproof.analysis.profiles.releases import Difference, Prediction, ReleaseEffect, Releases
+from reference.cluster import Caveat, Effect
 from reference.manifests.core.releases import version_of
 from reference.schedulers.ray.dynamics import demands_of
 from reference.schedulers.ray.node import TerminationCause
@@ -40,32 +39,32 @@ def _keeping_a_minimum(request: SchedulingRequest, reply: SchedulingReply) -> li
     return [""] if any(request.node_types[name].min_workers for name in kinds) else []
 
 
-def _difference(text: str, source: str, fixed_in: str, effect: Effect, since: str = "0.0") -> Difference:
+def _difference(text: str, source: str, fixed_in: str, effect: ReleaseEffect, since: str = "0.0") -> Difference:
     return Difference(text, f"autoscaler/{source}", (fixed_in,), effect, lambda now: (), (since,))
 
 
 _DIFFERENCES: Final[dict[Difference, _Affected]] = {
     _difference(
-        "ignores label selectors when it launches nodes", "v2/scheduler.py", "2.49.0", Effect.BLOCKS
+        "ignores label selectors when it launches nodes", "v2/scheduler.py", "2.49.0", ReleaseEffect.BLOCKS
     ): _selecting,
     _difference(
         "ignores the priority of KubeRay's worker groups, so it may launch other node types",
         "_private/kuberay/autoscaling_config.py",
         "2.59.0",
-        Effect.NODES,
+        ReleaseEffect.NODES,
     ): _launching_by_priority,
     _difference(
         "may launch nodes for requests without CPUs or other declared resources, although running nodes have room",
         "v2/scheduler.py",
         "2.60.0",
-        Effect.NODES,
+        ReleaseEffect.NODES,
         since="2.57.0",
     ): _only_implicit,
     _difference(
-        "may keep other idle nodes for min_workers", "v2/scheduler.py", "2.60.0", Effect.NODES
+        "may keep other idle nodes for min_workers", "v2/scheduler.py", "2.60.0", ReleaseEffect.NODES
     ): _keeping_a_minimum,
     _difference(
-        "has no idle timeout for nodes that are still starting", "v2/scheduler.py", "2.60.0", Effect.NODES
+        "has no idle timeout for nodes that are still starting", "v2/scheduler.py", "2.60.0", ReleaseEffect.NODES
     ): lambda request, reply: [""] if request.pending_idle_timeout_s is not None else [],
 }
 
@@ -86,7 +85,7 @@ def release_caveats(request: SchedulingRequest, reply: SchedulingReply) -> Itera
         for name in _DIFFERENCES[each](request, reply):
             yield each.effect.caveat(f"{each.sentence(RELEASES.title, version)} ({each.source})", name)
     if text := RELEASES.outside_checked(version):
-        yield Caveat("release", text, effects=CaveatEffect.ASSUMES)
+        yield Caveat("release", text, effects=Effect.ASSUMES)
         # Support for label selectors was added over several releases.
         for name in _selecting(request, reply):
-            yield Effect.BLOCKS.caveat(f"{text}, and may launch no nodes for its label selector", name)
+            yield ReleaseEffect.BLOCKS.caveat(f"{text}, and may launch no nodes for its label selector", name)

@@ -8,11 +8,11 @@ from typing import Any
 
 from gangproof.analysis.editing.edits import Edit
 from gangproof.analysis.editing.source import Source
-from gangproof.analysis.editing.steps import Phase, Step
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep
 from gangproof.analysis.verification.results import Question
 from gangproof.systems.remedies import deletions, holds, minimums, namespaces, node_pools, nodes, pods, references
 from gangproof.systems.remedies.scope import Scope, is_small
-from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Remedy, Risk, Setting, SettingChange, one_of
 from reference.cluster import Application, Cluster, Node, ReasonCode, TaskGroup
 
 Objects = Mapping[tuple[str, str], Any]
@@ -90,15 +90,15 @@ class Remedies:
         """Yield settings that may keep a resolved problem from returning."""
         return iter(())
 
-    def for_ordinary_pods(self) -> Iterator[Change]:
+    def for_ordinary_pods(self) -> Iterator[SettingChange]:
         """Yield the changes that together let the gangs' queues admit their requests of CPUs and memory."""
         return iter(())
 
-    def against_doubt(self) -> Iterator[Change]:
+    def against_doubt(self) -> Iterator[SettingChange]:
         """Yield the changes that together rule out what keeps the model from deciding whether the gangs start."""
         return iter(())
 
-    def against_loop(self) -> Iterator[Change]:
+    def against_loop(self) -> Iterator[SettingChange]:
         """Yield the changes of the configuration that may end the gangs' eviction loop, the mildest first."""
         return iter(())
 
@@ -147,7 +147,7 @@ class Remedies:
         """Return the words and edits that put copies of a node into its topology. Usually their labels do that."""
         return "", ()
 
-    def restart(self, gang: str) -> Change | None:
+    def restart(self, gang: str) -> SettingChange | None:
         """Return the change that makes a gang release what it holds and wait again."""
         work = self.scope.work(gang)
         return self.scope.resubmit(work, "", Risk.WORKLOAD) if work.owners else None
@@ -180,7 +180,7 @@ class Remedies:
         return [*settings, *self.restarts.values()] if settings else []
 
     @staticmethod
-    def completed(source: Source, changes: Sequence[Change]) -> Sequence[Change]:
+    def completed(source: Source, changes: Sequence[SettingChange]) -> Sequence[SettingChange]:
         """Return the changes with the steps and objects that they need only once."""
         return changes
 
@@ -195,14 +195,14 @@ class Remedies:
         return set()
 
     @staticmethod
-    def side_effect(before: Cluster, after: Cluster, changes: Sequence[Change]) -> str:
+    def side_effect(before: Cluster, after: Cluster, changes: Sequence[SettingChange]) -> str:
         """Return the harm that the steps of the changes would do, and that ``after`` does not show."""
         return ""
 
     @staticmethod
-    def reload(source: Source) -> tuple[Step, ...]:
+    def reload(source: Source) -> tuple[ApplyStep, ...]:
         """Return the steps after which a changed configuration is sure to be in force."""
-        return (Step(Phase.RESTART, ("sleep", "5")),)
+        return (ApplyStep(ApplyPhase.RESTART, ("sleep", "5")),)
 
     @staticmethod
     def refusals(objects: Objects, key: tuple[str, str]) -> Iterator[str]:

@@ -15,12 +15,12 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.analysis.editing.edits import assign, delete
-from gangproof.analysis.editing.steps import Phase, Step, kubectl, merge, target
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep, kubectl, merge, target
 from gangproof.analysis.editing.work import Work, outsiders
 from gangproof.analysis.support import PATIENCE_MINUTES
 from gangproof.runtime.english import plural
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of, switch
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of, switch
 from reference.cluster import GangState, GangStatus, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
@@ -69,17 +69,19 @@ def leaked_groups(scope: Scope) -> Iterator[Setting]:
         group = _idle(scope, gang)
         if group and not _invalid_job(scope, gang):
             text = f"delete {group.kind} {group.full_name}, which has no pods"
-            step = kubectl(Phase.STOP, "delete", *target(group))
+            step = kubectl(ApplyPhase.STOP, "delete", *target(group))
             if group.metadata.get("deletionTimestamp"):
                 text = f"remove the finalizers of {group.kind} {group.full_name}, which is deleted and has no pods"
-                step = merge(Phase.STOP, group, {"metadata": {"finalizers": None}})
-            yield one_of(Change(text, Risk.CAUSE, steps=(step,), effects=(delete(group.field),), deletes=(gang.name,)))
+                step = merge(ApplyPhase.STOP, group, {"metadata": {"finalizers": None}})
+            yield one_of(
+                SettingChange(text, Risk.CAUSE, steps=(step,), effects=(delete(group.field),), deletes=(gang.name,))
+            )
     for gang in scope.statuses.values():
         job = _invalid_job(scope, gang)
         if job:  # Kueue would create its Workload again
-            text, step = f"delete the invalid RayJob {job.full_name}", kubectl(Phase.STOP, "delete", *target(job))
+            text, step = f"delete the invalid RayJob {job.full_name}", kubectl(ApplyPhase.STOP, "delete", *target(job))
             effects = tuple(delete(owned.field) for owned in (job, *scope.source.dependents(job)))
-            yield one_of(Change(text, Risk.CAUSE, steps=(step,), effects=effects, deletes=(gang.name,)))
+            yield one_of(SettingChange(text, Risk.CAUSE, steps=(step,), effects=effects, deletes=(gang.name,)))
 
 
 def _invalid_job(scope: Scope, gang: GangStatus) -> Object | None:
@@ -101,10 +103,10 @@ def leftovers(scope: Scope) -> Iterator[Setting]:
         gone |= {pod.number: pod for pod in pods}
         is_stuck = all(pod.is_terminating for pod in leftover.pods)
         flags = ("--force", "--grace-period=0") if is_stuck else ("--cascade=foreground",)
-        steps = [kubectl(Phase.STOP, "delete", *target(obj), *flags) for obj in objects]
+        steps = [kubectl(ApplyPhase.STOP, "delete", *target(obj), *flags) for obj in objects]
         gangs = {gang_of[pod] for pod in leftover.pods if pod in gang_of}
         emptied = (name for name in gangs if all(pod.number in gone for pod in members[name] if pod.is_active))
-        change = Change(
+        change = SettingChange(
             f"delete the leftover {leftover.title}",
             Risk.CAUSE,
             steps=tuple(steps),
@@ -130,14 +132,14 @@ def fillers(scope: Scope, is_retried: bool) -> Iterator[Setting]:
     works = (scope.work(gang.name) for gang in gangs)
     again = () if is_retried else tuple(work for work in works if work.is_live)
 
-    def deletion(count: int) -> Change:
+    def deletion(count: int) -> SettingChange:
         own = pods[:count]
         text = f"delete {plural('Pod', count)} {sample([pod.full_name for pod in own])}, which "
         text += f"{'have' if count > 1 else 'has'} a negative priority and another scheduler"
-        return Change(
+        return SettingChange(
             text + "".join(f", and submit {work.title} again" for work in again),
             Risk.EVICTION,
-            steps=tuple(kubectl(Phase.STOP, "delete", *target(pod)) for pod in own),
+            steps=tuple(kubectl(ApplyPhase.STOP, "delete", *target(pod)) for pod in own),
             effects=tuple(delete(pod.field) for pod in own),
             resubmits=again,
             deletes=tuple(pod.full_name for pod in own),
@@ -185,12 +187,12 @@ def blockers(scope: Scope) -> Iterator[Setting]:
             yield one_of(_deletion(work))
 
 
-def postponement(work: Work) -> Change:
+def postponement(work: Work) -> SettingChange:
     """Return the change that takes a deadlocked workload away until the others have started."""
     later = "again once the other gangs have started"
     deletion = _deletion(work)
-    save = Step(Phase.CREATE, by_hand=f"make sure that you have the manifests of {work.title}")
-    submit = Step(Phase.START, by_hand=f"submit {work.title} {later}")
+    save = ApplyStep(ApplyPhase.CREATE, by_hand=f"make sure that you have the manifests of {work.title}")
+    submit = ApplyStep(ApplyPhase.START, by_hand=f"submit {work.title} {later}")
     return replace(
         deletion,
         text=f"{deletion.text}, and submit it {later}",
@@ -200,8 +202,10 @@ def postponement(work: Work) -> Change:
     )
 
 
-def _deletion(work: Work) -> Change:
+def _deletion(work: Work) -> SettingChange:
     own = [*work.owners, *([work.group] if work.group and work.group not in work.dependents else [])]
     effects = (*work.deleted(), *(delete(obj.field) for obj in own))
     risk = Risk.EVICTION if work.running else Risk.WORKLOAD
-    return Change(f"delete {work.title}", risk, steps=tuple(work.deletion(own)), effects=effects, deletes=(work.gang,))
+    return SettingChange(
+        f"delete {work.title}", risk, steps=tuple(work.deletion(own)), effects=effects, deletes=(work.gang,)
+    )

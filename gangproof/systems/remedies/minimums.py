@@ -15,10 +15,10 @@ from functools import partial
 from typing import Any, Final
 
 from gangproof.analysis.editing.edits import Edit, assign
-from gangproof.analysis.editing.steps import Phase, Step
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep
 from gangproof.analysis.editing.work import Work, mappings
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk, Setting, number, one_of
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, number, one_of
 from reference.cluster import GangState, ReasonCode, total
 from reference.cluster.amounts import exact
 from reference.manifests.core.amounts import amount_of
@@ -56,7 +56,7 @@ def minimum_fields(work: Work) -> tuple[Object | None, list[tuple[Field, str]]]:
     return work.group, inside([work.group])
 
 
-def with_minimum(scope: Scope, work: Work, risk: Risk, text: str, value: int) -> Change:
+def with_minimum(scope: Scope, work: Work, risk: Risk, text: str, value: int) -> SettingChange:
     """Return the change that sets a gang's minimum. A role's own minimum stays, unless it is higher."""
     group, fields = minimum_fields(work)
     depth = min(len(mapping.path) for mapping, _ in fields) if len(work.owners) == 1 or group else None
@@ -69,18 +69,20 @@ def with_minimum(scope: Scope, work: Work, risk: Risk, text: str, value: int) ->
     if own and own.group == "scheduling.k8s.io" and {key for _, key in fields} == {"minCount"}:
         if not text_at(own.field, "apiVersion").endswith(("v1alpha1", "v1alpha2")):  # it can be patched since 1.37
             follows = () if group else (assign(own.spec, ("schedulingPolicy", "gang", "minCount"), value),)
-            return Change(text, risk, tuple(edits), effects=follows)
+            return SettingChange(text, risk, tuple(edits), effects=follows)
     if group is None:
         return scope.resubmit(work, text, risk, edits)
     if group.group == "scheduling.k8s.io":  # its spec is immutable
         return recreated(f"{text}, by creating it and its pods again", risk, edits, work)
-    return Change(text, risk, tuple(edits))
+    return SettingChange(text, risk, tuple(edits))
 
 
-def recreated(text: str, risk: Risk, edits: Sequence[Edit], work: Work | None = None) -> Change:
+def recreated(text: str, risk: Risk, edits: Sequence[Edit], work: Work | None = None) -> SettingChange:
     """Return a change that no command of ours can make. A finalizer keeps a PodGroup until its pods have ended."""
     evicts = (work.gang,) if work and work.running else ()
-    return Change(text, risk, steps=(Step(Phase.START, by_hand=text),), effects=tuple(edits), evicts=evicts)
+    return SettingChange(
+        text, risk, steps=(ApplyStep(ApplyPhase.START, by_hand=text),), effects=tuple(edits), evicts=evicts
+    )
 
 
 def _minimum_name(work: Work) -> str:
@@ -122,7 +124,7 @@ def lower_minimum(scope: Scope) -> Iterator[Setting]:
                 yield one_of(change)
 
 
-def _lowered(scope: Scope, work: Work, value: int, *, is_final: bool) -> Change | None:
+def _lowered(scope: Scope, work: Work, value: int, *, is_final: bool) -> SettingChange | None:
     """Return the change that lowers a minimum, if possible without ending a running pod."""
     risk, group = Risk.CAUSE if is_final else Risk.WORKLOAD, work.group
     amounts = f"from {scope.statuses[work.gang].minimum} to {value}"
@@ -158,7 +160,7 @@ def _lowered(scope: Scope, work: Work, value: int, *, is_final: bool) -> Change 
                 text += f", and {own[0][1]} of {work.title}"
             else:
                 caution = f"{work.title} owns this PodGroup. Check that its controller does not restore the old value."
-        return Change(text, risk, (*edits, *smaller), caution=caution, price=price)
+        return SettingChange(text, risk, (*edits, *smaller), caution=caution, price=price)
     what = _minimum_name(work)
     if what:
         return replace(with_minimum(scope, work, risk, f"lower {what} {amounts}", value), price=price)
@@ -191,7 +193,7 @@ def rollouts(scope: Scope) -> Iterator[Setting]:
             copies = ({**model, "metadata": {**model["metadata"], "name": name, "uid": name}} for name in names)
             edit = assign(work.owners[0].spec, ("strategy", "rollingUpdate", "maxSurge"), "100%")
             additions = tuple(scope.source.addition({"apiVersion": "v1", "kind": "Pod", **pod}) for pod in copies)
-            yield one_of(Change(f"set maxSurge of {work.title} to 100%", Risk.CAUSE, (edit,), additions))
+            yield one_of(SettingChange(f"set maxSurge of {work.title} to 100%", Risk.CAUSE, (edit,), additions))
 
 
 def whole_gangs(scope: Scope) -> Iterator[Setting]:

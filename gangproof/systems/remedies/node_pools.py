@@ -12,14 +12,14 @@ from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
 from gangproof.analysis.editing.edits import END, assign
-from gangproof.analysis.editing.steps import Phase, Step
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep
 from gangproof.analysis.node_pools import is_for_nodes, requirement_text
 from gangproof.analysis.slots import room, slots
 from gangproof.runtime.english import counted
 from gangproof.systems.remedies.nodes import HOSTNAME, fresh_node, new_names, node_object
 from gangproof.systems.remedies.pods import intended, tolerating
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Launch, Remedy, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Launch, Remedy, Risk, Setting, SettingChange, one_of
 from reference.cluster import Application, Cluster, Operator, Reason, Requirement, Resources, TaskGroup, total
 from reference.cluster.amounts import exact, resource_name, show
 from reference.cluster.node_pool import NODES, NodePool
@@ -94,7 +94,7 @@ def _remedy(scope: Scope, pool: NodePool, groups: _Groups) -> Remedy:
         return []
     gangs = tuple(dict.fromkeys(gang.name for gang, _ in suited))
 
-    def launched(count: int) -> Change:
+    def launched(count: int) -> SettingChange:
         own = nodes[:count]
         is_open = not (changes or tolerations or _over_limits(pool, own))
         return replace(_launched(scope, pool, obj, changes, own), launch=Launch(gangs, _assumption(pool, own), is_open))
@@ -103,7 +103,7 @@ def _remedy(scope: Scope, pool: NodePool, groups: _Groups) -> Remedy:
     return [*map(one_of, tolerations), launch]
 
 
-def _with_label(pool: NodePool, obj: Object, rule: Requirement) -> tuple[NodePool, Change] | None:
+def _with_label(pool: NodePool, obj: Object, rule: Requirement) -> tuple[NodePool, SettingChange] | None:
     """Return the pool with a label that meets ``rule``, and that change. None if the pool is for other nodes.
 
     That is so if the label has another value, unless that is misspelled or one of several choices.
@@ -122,7 +122,7 @@ def _with_label(pool: NodePool, obj: Object, rule: Requirement) -> tuple[NodePoo
     else:
         return None
     others = (each for each in pool.requirements or () if each.key != rule.key)
-    return replace(pool, requirements=(*others, label)), Change(text, Risk.CAUSE, edits)
+    return replace(pool, requirements=(*others, label)), SettingChange(text, Risk.CAUSE, edits)
 
 
 def _new_node(scope: Scope, pool: NodePool, group: TaskGroup) -> _NewNode:
@@ -149,8 +149,8 @@ def _over_limits(pool: NodePool, nodes: Sequence[_NewNode]) -> dict[str, int]:
 
 
 def _launched(
-    scope: Scope, pool: NodePool, obj: Object | None, changes: Sequence[Change], nodes: Sequence[_NewNode]
-) -> Change:
+    scope: Scope, pool: NodePool, obj: Object | None, changes: Sequence[SettingChange], nodes: Sequence[_NewNode]
+) -> SettingChange:
     count, texts, edits = len(nodes), [each.text for each in changes], [e for each in changes for e in each.edits]
     steps = []
     for name, amount in _over_limits(pool, nodes).items():
@@ -159,7 +159,7 @@ def _launched(
         if obj:
             edits.append(assign(obj.spec, ("limits", resource_name(name)), exact(name, amount)))
         else:
-            steps.append(Step(Phase.PATCH, by_hand=texts[-1]))
+            steps.append(ApplyStep(ApplyPhase.PATCH, by_hand=texts[-1]))
     size = ", ".join(f"{resource_name(n)} {show(n, amount)}" for n, amount in nodes[0].group.min_resource.items())
     what = counted(count, "node")
     if pool.kind:
@@ -169,8 +169,8 @@ def _launched(
         launch += f" with at least {size}"
     names = new_names(scope, pool.name or "node", count)
     additions = (scope.source.addition(_node(pool, name, each)) for name, each in zip(names, nodes, strict=True))
-    steps.append(Step(Phase.GROW, by_hand=launch))
-    return Change(", and ".join([*texts, launch]), Risk.CAUSE, tuple(edits), tuple(additions), tuple(steps))
+    steps.append(ApplyStep(ApplyPhase.GROW, by_hand=launch))
+    return SettingChange(", and ".join([*texts, launch]), Risk.CAUSE, tuple(edits), tuple(additions), tuple(steps))
 
 
 def _node(pool: NodePool, name: str, new: _NewNode) -> dict[str, Any]:
@@ -190,7 +190,7 @@ def only_waits_for_nodes(remedy: Remedy) -> bool:
 def as_workload_change(setting: Setting) -> Setting:
     """Rate a setting that moves work to other nodes as a change of the workload, as it leaves the cause in place."""
 
-    def at(step: int) -> Change:
+    def at(step: int) -> SettingChange:
         change = setting.at(step)
         return replace(change, risk=Risk.WORKLOAD) if change.risk is Risk.CAUSE else change
 

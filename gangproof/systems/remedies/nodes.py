@@ -9,12 +9,12 @@ from functools import partial
 from typing import Any, Final
 
 from gangproof.analysis.editing.edits import Addition, Edit, assign, remove
-from gangproof.analysis.editing.steps import Phase, Step
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep
 from gangproof.analysis.slots import room, slots
 from gangproof.runtime.english import counted, plural
 from gangproof.systems.remedies.node_objects import companions_of, for_node
 from gangproof.systems.remedies.scope import Scope, is_small
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of
 from reference.cluster import VCORE, Application, Node, Operator, Taint, TaintEffect, TaskGroup, total
 from reference.cluster.amounts import exact, resource_name, show
 from reference.cluster.node import CORDON
@@ -83,13 +83,15 @@ def back_in_service(scope: Scope) -> Iterator[Setting]:
         if scope.gangs and not any(slots(node, g) and not node.why_not_selected(g.constraints) for g in groups):
             continue
         effects = [_without_taints(field, lambda key: key.startswith(_STATE))]
-        change = Change(f"uncordon node {node.name}", Risk.CAUSE, effects=tuple(effects), only_relaxes=True)
+        change = SettingChange(f"uncordon node {node.name}", Risk.CAUSE, effects=tuple(effects), only_relaxes=True)
         if faults:
             text = f"repair node {node.name} ({', '.join(faults)})"
             if not node.schedulable:
                 text += " and uncordon it"
             effects.append(remove(field, "status", "conditions"))
-            change = Change(text, Risk.CAUSE, steps=(Step(Phase.GROW, by_hand=text),), effects=tuple(effects))
+            change = SettingChange(
+                text, Risk.CAUSE, steps=(ApplyStep(ApplyPhase.GROW, by_hand=text),), effects=tuple(effects)
+            )
         yield one_of(
             change if node.schedulable else replace(change, edits=(assign(field, ("spec", "unschedulable"), False),))
         )
@@ -112,12 +114,12 @@ def labels(scope: Scope, groups: Sequence[TaskGroup]) -> Iterator[Setting]:
                 yield Setting(len(own), partial(_labelled, scope, own, dict(pairs)), len(own))
 
 
-def _labelled(scope: Scope, nodes: Sequence[Node], pairs: Mapping[str, str], count: int) -> Change:
+def _labelled(scope: Scope, nodes: Sequence[Node], pairs: Mapping[str, str], count: int) -> SettingChange:
     names, fields = [node.name for node in nodes[:count]], scope.source.collection.node_fields
     edits = (assign(fields[name], ("metadata", "labels", key), value) for name in names for key, value in pairs.items())
     stated = ", ".join(f"{key}={value}" for key, value in pairs.items())
     price = f"every pod that selects {stated} can then use these nodes, so the label must be true of them"
-    return Change(f"label {_nodes(names)} with {stated}", Risk.CAUSE, tuple(edits), price=price)
+    return SettingChange(f"label {_nodes(names)} with {stated}", Risk.CAUSE, tuple(edits), price=price)
 
 
 def taints(scope: Scope, groups: Sequence[TaskGroup]) -> Iterator[Setting]:
@@ -128,10 +130,10 @@ def taints(scope: Scope, groups: Sequence[TaskGroup]) -> Iterator[Setting]:
             for taint in untolerated(node, group):
                 by_key.setdefault(taint.key, {})[node.name] = None
 
-    def change(key: str, count: int) -> Change:
+    def change(key: str, count: int) -> SettingChange:
         names, fields = list(by_key[key])[:count], scope.source.collection.node_fields
         edits = (_without_taints(fields[name], key.__eq__) for name in names)
-        return Change(
+        return SettingChange(
             f"remove the taint {key} from {_nodes(names)}",
             Risk.SCHEDULER,
             tuple(edits),
@@ -223,7 +225,7 @@ def _copies(scope: Scope, node: Node, names: Sequence[str], manifest: Field | No
     return [Addition(file, each) for each in copies]
 
 
-def added_nodes(scope: Scope, node: Node, join: Join, count: int, manifest: Field | None = None) -> Change:
+def added_nodes(scope: Scope, node: Node, join: Join, count: int, manifest: Field | None = None) -> SettingChange:
     """Return the change that adds nodes like ``node``, which is in the input unless it comes with its ``manifest``."""
     names = new_names(scope, node.name, count)
     additions = _copies(scope, node, names, manifest)
@@ -231,5 +233,5 @@ def added_nodes(scope: Scope, node: Node, join: Join, count: int, manifest: Fiel
     size = ", ".join(f"{resource_name(name)} {show(name, node.capacity[name])}" for name in shown)
     joining, edits = join(node, names)
     text = f"add {counted(count, 'node')} like {node.name} ({size})"
-    step = Step(Phase.GROW, by_hand=f"{text}, named {sample(names)}" if joining else text)
-    return Change(text + joining, Risk.NODES, tuple(edits), tuple(additions), (step,))
+    step = ApplyStep(ApplyPhase.GROW, by_hand=f"{text}, named {sample(names)}" if joining else text)
+    return SettingChange(text + joining, Risk.NODES, tuple(edits), tuple(additions), (step,))

@@ -11,7 +11,7 @@ from gangproof.analysis.editing.work import Work, mappings
 from gangproof.analysis.slots import slots
 from gangproof.systems.remedies.nodes import HOSTNAME, unmet_labels, untolerated
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of
 from reference.cluster import Application, Node, Taint, TaskGroup
 from reference.cluster.amounts import exact, resource_name, show
 from reference.manifests.core.amounts import amount_of
@@ -66,7 +66,7 @@ def tolerations(scope: Scope, groups: Groups) -> Iterator[Setting]:
             yield one_of(change)
 
 
-def tolerating(scope: Scope, gang: str, taint: Taint) -> Change:
+def tolerating(scope: Scope, gang: str, taint: Taint) -> SettingChange:
     """Return the change that lets all pods of a gang's workload tolerate a taint."""
     work, new = scope.work(gang), toleration(taint)
     edits = [assign(each, ("tolerations", END), new) for each in _specs(work)]

@@ -17,11 +17,11 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from gangproof.analysis.editing.edits import Edit, assign
-from gangproof.analysis.editing.steps import Phase, create
+from gangproof.analysis.editing.steps import ApplyPhase, create
 from gangproof.analysis.editing.work import Work, mappings
 from gangproof.systems.remedies.pods import intended
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of
 from reference.cluster import ReasonCode
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, SCHEDULER_NAMES
 
@@ -63,8 +63,8 @@ def _correction(scope: Scope, work: Work, key: str, old: str, new: str) -> Itera
 def creation(scope: Scope, text: str, manifest: dict[str, Any], effects: Sequence[Edit] = ()) -> Setting:
     """Return the setting that creates a missing object. ``effects`` are the fields that change as a result."""
     addition = scope.source.addition(manifest)  # for our copy of the input, on which the fix is verified
-    step = create(Phase.CREATE, manifest)  # for the operator
-    return one_of(Change(text, Risk.CAUSE, additions=(addition,), steps=(step,), effects=tuple(effects)))
+    step = create(ApplyPhase.CREATE, manifest)  # for the operator
+    return one_of(SettingChange(text, Risk.CAUSE, additions=(addition,), steps=(step,), effects=tuple(effects)))
 
 
 def renamed(work: Work, keys: Sequence[str], old: str, new: str) -> list[Edit]:

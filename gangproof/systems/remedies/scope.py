@@ -11,7 +11,7 @@ from gangproof.analysis.editing.edits import Edit
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.editing.work import Work, work_of
 from gangproof.analysis.verification.results import Question
-from gangproof.systems.remedies.setting import Change, Risk, Setting, guarantee_price, number, quantity
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, guarantee_price, number, quantity
 from reference.cluster import Application, Cluster, GangStatus, Queue, Reason, ReasonCode, Resources, total
 from reference.manifests import PlaceOf
 from reference.manifests.core.amounts import amount_of
@@ -115,7 +115,7 @@ class Scope:
 
     def field(self, queue: Queue) -> Field | None:
         """Return the definition of a queue, or None if the input has none."""
-        return self.source.collection.notices.source(PlaceOf.QUEUE, queue.name)
+        return self.source.collection.diagnostics.source(PlaceOf.QUEUE, queue.name)
 
     def work(self, gang: str) -> Work:
         """Return the objects of a gang."""
@@ -123,14 +123,14 @@ class Scope:
             self._work[gang] = work_of(self.source, gang)
         return self._work[gang]
 
-    def resubmit(self, work: Work, text: str, risk: Risk, edits: Iterable[Edit] = (), price: str = "") -> Change:
+    def resubmit(self, work: Work, text: str, risk: Risk, edits: Iterable[Edit] = (), price: str = "") -> SettingChange:
         """Return a change of a workload. One that exists must be submitted again, which ends its running pods."""
         if text and work.is_live:
             text += ", and submit it again"
         # A minimum that exceeds the number of its pods may be out of date.
         size = sum(pod.count for pod in work.pods if pod.is_active)
         is_useful = work.running >= max(min(self.statuses[work.gang].minimum, size), 1)
-        return Change(
+        return SettingChange(
             text or f"delete {work.title} and submit it again",
             Risk.EVICTION if is_useful else Risk.WORKLOAD if work.running else risk,
             tuple(edits),
@@ -159,7 +159,7 @@ class Scope:
                 yield from number(f"{key} in {what}", amount_of(each, key), 0, 0, write, name)
 
 
-def _lower_guarantee(mapping: Field, key: str, text: str, amount: int) -> Change:
+def _lower_guarantee(mapping: Field, key: str, text: str, amount: int) -> SettingChange:
     change = quantity(mapping, key, base_name(key), Risk.GUARANTEE)(text, amount)
     return replace(change, price=guarantee_price(amount))
 

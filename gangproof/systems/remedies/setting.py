@@ -2,7 +2,7 @@
 
 A `Setting` is something that an operator can turn, such as the GPU maximum of one queue. Its values are numbered from
 the smallest departure to the largest, so that the search can look for the least that is enough without knowing what the
-numbers mean. At one value, a setting is a `Change`: the edits and commands that make it, and what it costs.
+numbers mean. At one value, a setting is a `SettingChange`: the edits and commands that make it, and what it costs.
 A `Remedy` is one or more settings that address one cause together.
 """
 
@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from gangproof.analysis.editing.edits import Addition, Edit, assign
-from gangproof.analysis.editing.steps import Step
+from gangproof.analysis.editing.steps import ApplyStep
 from gangproof.analysis.editing.work import Work
 from reference.cluster import MEMORY, VCORE
 from reference.cluster.amounts import exact, show
@@ -62,7 +62,7 @@ class Launch:
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class SettingChange:
     """One setting at one value.
 
     Most changes are only a ``text``, a ``risk`` and ``edits``, as when a queue's maximum is raised. Others need a
@@ -77,7 +77,7 @@ class Change:
     """The fields that the operator sets. These become patches, unless their object is resubmitted."""
     additions: tuple[Addition, ...] = ()
     """The new objects that exist afterwards, because a step or a controller has created them."""
-    steps: tuple[Step, ...] = ()
+    steps: tuple[ApplyStep, ...] = ()
     """The commands that the operator runs, apart from the patches."""
     effects: tuple[Edit, ...] = ()
     """The fields that change as a result, such as a status. The verification applies them, and no patch does."""
@@ -124,7 +124,7 @@ class Setting:
 
     steps: int
     """How many values there are."""
-    at: Callable[[int], Change]
+    at: Callable[[int], SettingChange]
     """Returns the change to the value with this number."""
     guess: int = 1
     """The number to try first, which the cause of the problem suggests. 0 leaves the setting as it is at first."""
@@ -137,14 +137,14 @@ The first addresses the cause. The others only remove what would then be in the 
 """
 
 
-def one_of(*changes: Change) -> Setting:
+def one_of(*changes: SettingChange) -> Setting:
     """Return a setting with these other values, the smallest change first."""
     return Setting(len(changes), lambda step: changes[step - 1])
 
 
 def switch(text: str, risk: Risk, *edits: Edit, price: str = "") -> Setting:
     """Return a setting with a single other value."""
-    return one_of(Change(text, risk, edits, price=price))
+    return one_of(SettingChange(text, risk, edits, price=price))
 
 
 def priced(setting: Setting, price: str) -> Setting:
@@ -167,7 +167,7 @@ def unit_of(resource: str) -> int:
 
 
 def number(
-    what: str, old: int, guess: int, limit: int, write: Callable[[str, int], Change], resource: str = ""
+    what: str, old: int, guess: int, limit: int, write: Callable[[str, int], SettingChange], resource: str = ""
 ) -> Iterator[Setting]:
     """Yield the setting that moves a number from ``old`` towards ``limit``, or nothing if the two are equal.
 
@@ -180,7 +180,7 @@ def number(
     unit = _unit_as_written(resource, old)
     values = _whole_values(old, limit, unit, is_raised=is_raised)
 
-    def change_at(step: int) -> Change:
+    def change_at(step: int) -> SettingChange:
         new = values[step - 1]
         verb = "raise" if is_raised else "lower"
         change = write(f"{verb} {what} from {show(resource, old)} to {exact(resource, new)}", new)
@@ -211,11 +211,11 @@ def _whole_values(old: int, end: int, unit: int, *, is_raised: bool) -> range:
     return range(rounded_up(old) - unit, rounded_down(end) - unit, -unit)
 
 
-def quantity(mapping: Field, key: str, resource: str, risk: Risk = Risk.LIMIT) -> Callable[[str, int], Change]:
+def quantity(mapping: Field, key: str, resource: str, risk: Risk = Risk.LIMIT) -> Callable[[str, int], SettingChange]:
     """Return a ``write`` for ``number`` that sets a Kubernetes quantity."""
-    return lambda text, amount: Change(text, risk, (assign(mapping, key, exact(resource, amount)),))
+    return lambda text, amount: SettingChange(text, risk, (assign(mapping, key, exact(resource, amount)),))
 
 
-def integer(mapping: Field, keys: Sequence[str] | str, risk: Risk = Risk.LIMIT) -> Callable[[str, int], Change]:
+def integer(mapping: Field, keys: Sequence[str] | str, risk: Risk = Risk.LIMIT) -> Callable[[str, int], SettingChange]:
     """Return a ``write`` for ``number`` that sets a plain number."""
-    return lambda text, value: Change(text, risk, (assign(mapping, keys, value),))
+    return lambda text, value: SettingChange(text, risk, (assign(mapping, keys, value),))

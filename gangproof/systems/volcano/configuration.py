@@ -8,12 +8,12 @@ from typing import Final
 
 from gangproof.analysis.editing.edits import END, Edit, assign, put
 from gangproof.analysis.editing.source import Source
-from gangproof.analysis.editing.steps import Phase, Step, kubectl, restart
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep, kubectl, restart
 from gangproof.analysis.editing.text import as_json, as_yaml
 from gangproof.runtime.english import plural
 from gangproof.systems.remedies.pods import intended
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import MORE_EVICTIONS, Change, Risk, Setting, one_of, priced
+from gangproof.systems.remedies.setting import MORE_EVICTIONS, Risk, Setting, SettingChange, one_of, priced
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import text_at
@@ -48,7 +48,7 @@ class Configuration:
 
         Each also removes the actions that Volcano does not know, as it would refuse the new configuration.
         """
-        changes: dict[str, Change] = {}
+        changes: dict[str, SettingChange] = {}
         unknown = [each for each in self.actions if each and each not in KNOWN_ACTIONS]
         for wanted, unwanted in ((own, (*others, *unknown)) for own, others in variants):
             added, removed = [a for a in wanted if a not in self.actions], [a for a in unwanted if a in self.actions]
@@ -162,15 +162,15 @@ class Configuration:
         edit = assign(own, ("arguments", key), False) if own else added
         yield one_of(self.change(f"set {key} of allocate to false", Risk.CAUSE, edit))
 
-    def change(self, text: str, risk: Risk, *edits: Edit) -> Change:
+    def change(self, text: str, risk: Risk, *edits: Edit) -> SettingChange:
         """Return edits of the configuration as a change."""
         price = MORE_EVICTIONS if risk is Risk.EVICTION else ""
         if not self._is_stock:
-            return Change(f"{text} in volcano-scheduler.conf", risk, edits, price=price)
-        return Change(f"{text} in the stock volcano-scheduler.conf", risk, defaults=edits, price=price)
+            return SettingChange(f"{text} in volcano-scheduler.conf", risk, edits, price=price)
+        return SettingChange(f"{text} in the stock volcano-scheduler.conf", risk, defaults=edits, price=price)
 
 
-def completed(source: Source, changes: Sequence[Change]) -> Sequence[Change]:
+def completed(source: Source, changes: Sequence[SettingChange]) -> Sequence[SettingChange]:
     """Write all changes of the stock configuration as one ConfigMap."""
     if (first := next((each for each in changes if each.defaults), None)) is None:
         return changes
@@ -180,14 +180,14 @@ def completed(source: Source, changes: Sequence[Change]) -> Sequence[Change]:
     data = {"data": {"volcano-scheduler.conf": as_yaml(value)}}
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": _NAME, "namespace": _NAMESPACE}}
     patch = ("patch", f"configmap/{_NAME}", f"--namespace={_NAMESPACE}", "--type=merge", f"--patch={as_json(data)}")
-    steps, additions = (kubectl(Phase.CONFIGURE, *patch),), (source.addition({**manifest, **data}),)
+    steps, additions = (kubectl(ApplyPhase.CONFIGURE, *patch),), (source.addition({**manifest, **data}),)
     return [
         replace(each, steps=steps, additions=additions if each is first else ()) if each.defaults else each
         for each in changes
     ]
 
 
-def reload(source: Source) -> tuple[Step, ...]:
+def reload(source: Source) -> tuple[ApplyStep, ...]:
     """The scheduler reads a mounted file, which the kubelet updates only after a minute or two."""
     maps = (each for each in source.collection.index.of(CORE, "ConfigMap") if scheduler_conf(each.field))
     name, namespace = next(((each.name, each.namespace) for each in maps), (_NAME, _NAMESPACE))

@@ -15,7 +15,7 @@ from reference.framework.kept import Kept
 from reference.framework.result import ScheduleResult
 from reference.schedulers.volcano.batch import resume
 from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 
 
 class VolcanoScheduler(Scheduler):
@@ -54,7 +54,7 @@ class VolcanoScheduler(Scheduler):
         settings = run.cluster.settings.volcano
         if settings and "enqueue" not in settings.actions:  # allocate then makes every PodGroup Inqueue
             return tuple(app.name for app in run.cluster.applications if "allocate" in settings.actions)
-        steps = (step for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)
+        steps = (step for step in run.log if isinstance(step, SessionStep) and step.kind is SessionStepKind.ENQUEUE)
         return tuple(dict.fromkeys(step.job for step in steps))
 
     def alternatives(self, state: State, names: Collection[str]) -> Iterator[State]:

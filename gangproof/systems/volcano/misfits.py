@@ -13,7 +13,7 @@ from reference.cluster import Application, Cluster, GangState, GangStatus, Node,
 from reference.cluster.edits import is_expected_to_finish, without_pods
 from reference.cluster.status import Lifetime
 from reference.framework import PolicyRun, get_policy
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 
 MAY_STAY = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 _MAX_ROUNDS = 16
@@ -81,7 +81,9 @@ def _left_waiting(rest: Cluster, jobs: Sequence[Application]) -> set[str]:
         misfits.update(eviction.preemptor for eviction in run.placement.evictions)  # a release may not evict
         decided = {job.name for job in jobs if job.name not in run.placement.pending}
         if not decided:
-            decided = {step.job for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE}
+            decided = {
+                step.job for step in run.log if isinstance(step, SessionStep) and step.kind is SessionStepKind.ENQUEUE
+            }
             misfits |= decided
         if not decided:
             jobs = [job for job in jobs if not _is_final(Reason.of(run.placement.pending[job.name]), rest)]

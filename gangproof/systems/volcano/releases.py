@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
+from gangproof.analysis.profiles.releases import Difference, Prediction, ReleaseEffect, Releases
 from gangproof.systems.volcano.limited_root import blocked_by_the_root, helped_by_the_root, is_hierarchical, minimum_of
 from reference.cluster import NOTHING, PODS, Application, Cluster, EvictionRule, Queue, ReasonCode, Resources, total
 from reference.cluster.reasons import Reason
@@ -135,7 +135,7 @@ def _reclaiming_beside_rules_between_pods(now: Prediction) -> list[Application]:
     ]
 
 
-def _rechecking_filters(effect: Effect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
+def _rechecking_filters(effect: ReleaseEffect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
     """Return the change that makes ``reclaim`` run the filters again. Of ``gangs``, it affects some by ``effect``."""
 
     def affected(now: Prediction) -> list[Application]:
@@ -156,7 +156,7 @@ RELEASES: Final = Releases(
             "and waiting jobs can keep out one that fits",
             "commit 95b765350",
             ("1.14.2", "1.15.0"),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             blocked_by_the_root,
             exposed=_queues_that_reclaim_below_the_root,
         ),
@@ -164,28 +164,28 @@ RELEASES: Final = Releases(
             "limits the root queue to the cluster's size, so a job that is not enqueued can leave room for others",
             "commit 95b765350",
             ("1.14.2", "1.15.0"),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             helped_by_the_root,
         ),
         Difference(
             "disables the capacity plugin, and with it scheduling, if child queues claim more than their parent has",
             "commit 2110b5b3d",
             ("1.14.0",),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _under_an_oversubscribed_parent,
         ),
         Difference(
             "reclaims only if the queue deserves enough of every resource that the pod requests",
             "commit d2380b0ae",
             ("1.13.1", "1.14.0"),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _reclaiming_above_deserved,
         ),
         Difference(
             "reclaims beyond a queue's capability, so it may evict pods again and again for a job that cannot start",
             "commit f28e22fbc",
             ("1.15.0",),
-            Effect.EVICTS,
+            ReleaseEffect.EVICTS,
             _reclaiming_beyond_capability,
             since=("1.13.1",),
         ),
@@ -193,21 +193,21 @@ RELEASES: Final = Releases(
             "counts the bound pods of an Inqueue PodGroup twice, which can keep another job from being enqueued",
             "commits 6db3122b4 and 0b82db775",
             ("1.15.0",),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _beside_a_partly_bound_group,
         ),
         Difference(
             "charges a queue for a job that overcommit then refuses, which can keep later jobs from being enqueued",
             "commit 5be98af37",
             ("1.16.0",),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _behind_a_refused_job,
         ),
         Difference(
             "does not schedule a job that has sub-groups but no hard networkTopology",
             "commit 56c69011b",
             ("1.14.1", "1.15.0"),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             lambda now: [app for app in now.cluster.applications if app.composites and not _has_hard_topology(app)],
             since=("1.14.0",),
         ),
@@ -215,14 +215,14 @@ RELEASES: Final = Releases(
             "has no partitionPolicy or subGroupPolicy, and schedules the job without it",
             "commit a33af068e",
             ("1.14.0",),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             lambda now: [app for app in now.pending() if app.composites],
         ),
         Difference(
             "ignores highestTierName in a partitionPolicy or subGroupPolicy",
             "commit 863336447",
             ("1.14.2", "1.15.0"),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             lambda now: [app for app in now.pending() if any(group.topology for group in app.task_groups)],
             since=("1.14.0",),
         ),
@@ -230,17 +230,17 @@ RELEASES: Final = Releases(
             "lets a job with a networkTopology preempt",
             "commit c3aab78ca",
             ("1.14.0",),
-            Effect.ADMITS,
+            ReleaseEffect.ADMITS,
             _with_topology_below_higher_priority,
         ),
         Difference(
             "can reclaim more pods than a job needs",
             "commits 3e7386508 and 98f47f5d3",
             ("1.15.0",),
-            Effect.VICTIMS,
+            ReleaseEffect.VICTIMS,
             lambda now: now.evicting(EvictionRule.RECLAIM),
         ),
-        _rechecking_filters(Effect.ADMITS, Prediction.pending),
-        _rechecking_filters(Effect.BLOCKS, Prediction.evicting),
+        _rechecking_filters(ReleaseEffect.ADMITS, Prediction.pending),
+        _rechecking_filters(ReleaseEffect.BLOCKS, Prediction.evicting),
     ),
 )

@@ -10,7 +10,7 @@ from typing import Final
 
 from gangproof.analysis.editing.edits import END, Edit, assign, remove
 from gangproof.analysis.editing.source import Source
-from gangproof.analysis.editing.steps import Phase, create, kubectl, target
+from gangproof.analysis.editing.steps import ApplyPhase, create, kubectl, target
 from gangproof.analysis.editing.work import Work, mappings, outsiders
 from gangproof.analysis.verification.results import Question
 from gangproof.systems.remedies.base import Remedies
@@ -20,10 +20,10 @@ from gangproof.systems.remedies.references import creation, missing_names, renam
 from gangproof.systems.remedies.setting import (
     MORE_EVICTIONS,
     SPARK_FLAG,
-    Change,
     Remedy,
     Risk,
     Setting,
+    SettingChange,
     integer,
     number,
     one_of,
@@ -58,7 +58,7 @@ class VolcanoRemedies(Remedies):
     reload = staticmethod(reload)
 
     @staticmethod
-    def completed(source: Source, changes: Sequence[Change]) -> Sequence[Change]:
+    def completed(source: Source, changes: Sequence[SettingChange]) -> Sequence[SettingChange]:
         """A queue from an older release may have a guarantee without ``deserved``. Its webhook refuses that."""
         objects = filter(None, (source.object_of(edit) for each in changes for edit in each.edits))
         queues = {each.name: each for each in objects if each.kind == "Queue" and is_stored(each.field)}
@@ -69,7 +69,7 @@ class VolcanoRemedies(Remedies):
             missing = [key for key in guarantee if key not in section(queue.spec, "deserved").mapping()]
             edits = (assign(queue.spec, ("deserved", key), guarantee[key]) for key in missing)
             if own := tuple(each for each in edits if each.path not in stated):
-                more.append(Change(f"set deserved of queue {name}, which the webhook requires", Risk.LIMIT, own))
+                more.append(SettingChange(f"set deserved of queue {name}, which the webhook requires", Risk.LIMIT, own))
         return [*completed(source, changes), *more]
 
     def own(self) -> Iterator[Remedy]:
@@ -154,7 +154,7 @@ class VolcanoRemedies(Remedies):
         """Shares shrink as other queues ask for more, and the capacity plugin has none."""
         return Configuration(self.scope).capacity()
 
-    def against_loop(self) -> Iterator[Change]:
+    def against_loop(self) -> Iterator[SettingChange]:
         """Yield the move of the plugin that guards the queues' shares, and the removal of each action that evicts."""
         conf = Configuration(self.scope)
         for setting in (*conf.share_protection(), *conf.with_actions(((), ("reclaim",)), ((), ("preempt",)))):
@@ -233,14 +233,14 @@ class VolcanoRemedies(Remedies):
                     "uid": text_at(queue.metadata, "uid"),
                 },
             }
-            wait = kubectl(Phase.CREATE, "wait", *target(queue), "--for=jsonpath={.status.state}=Open")
+            wait = kubectl(ApplyPhase.CREATE, "wait", *target(queue), "--for=jsonpath={.status.state}=Open")
             effects = tuple(assign(each.field, ("status", "state"), "Open") for each in opened)
             also = f", which also opens {sample([each.name for each in opened[1:]])}" if opened[1:] else ""
             yield one_of(
-                Change(
+                SettingChange(
                     f"open queue {queue.name}{also}",
                     Risk.CAUSE,
-                    steps=(create(Phase.CREATE, command), wait),
+                    steps=(create(ApplyPhase.CREATE, command), wait),
                     effects=effects,
                 )
             )
@@ -258,7 +258,7 @@ class VolcanoRemedies(Remedies):
                     yield one_of(self.scope.resubmit(work, text, Risk.CAUSE, edits))
                 elif group := work.group:
                     text = f"move PodGroup {group.full_name} to queue {new}"
-                    yield one_of(Change(text, Risk.CAUSE, (assign(group.spec, "queue", new),)))
+                    yield one_of(SettingChange(text, Risk.CAUSE, (assign(group.spec, "queue", new),)))
 
     def _missing_objects(self) -> Iterator[Setting]:
         scope = self.scope
@@ -339,14 +339,18 @@ class VolcanoRemedies(Remedies):
                     edits = (assign(mapping, "mode", "soft"), remove(mapping, "highestTierName"))
                     text = f"set the networkTopology of {holder.kind} {holder.full_name} to soft"
                     yield one_of(
-                        Change(text, Risk.WORKLOAD, edits)
+                        SettingChange(text, Risk.WORKLOAD, edits)
                         if is_own
                         else self.scope.resubmit(work, text, Risk.WORKLOAD, edits)
                     )
 
-    def _wider(self, work: Work, is_own: bool, mapping: Field, key: str, text: str, tier: int) -> Change:
+    def _wider(self, work: Work, is_own: bool, mapping: Field, key: str, text: str, tier: int) -> SettingChange:
         edits = (assign(mapping, key, str(tier) if key == _HIGHEST_TIER else tier),)
-        return Change(text, Risk.WORKLOAD, edits) if is_own else self.scope.resubmit(work, text, Risk.WORKLOAD, edits)
+        return (
+            SettingChange(text, Risk.WORKLOAD, edits)
+            if is_own
+            else self.scope.resubmit(work, text, Risk.WORKLOAD, edits)
+        )
 
     def _weights(self) -> Iterator[Setting]:
         leaves = {gang.queue.rpartition(".")[2] for gang in self.scope.gangs}

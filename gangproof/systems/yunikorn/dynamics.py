@@ -35,9 +35,9 @@ from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
 from reference.schedulers.yunikorn.current.gang_reasons import why_not_running
-from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
-from reference.schedulers.yunikorn.current.gangs import Step as CoreStep
+from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS, SnapshotGangs
+from reference.schedulers.yunikorn.current.steps import GangStep, GangStepKind
 from reference.schedulers.yunikorn.options import Options
 
 _SECOND: Final = 1_000_000
@@ -216,10 +216,10 @@ class YuniKornScheduler(Scheduler):
     def timeouts_before(self, cluster: Cluster, run: PolicyRun) -> dict[str, tuple[str, ...]]:
         found: dict[str, tuple[str, ...]] = {}
         fired: tuple[str, ...] = ()
-        for step in (step for step in run.log if isinstance(step, CoreStep)):
-            if step.kind is StepKind.TIMEOUT:
+        for step in (step for step in run.log if isinstance(step, GangStep)):
+            if step.kind is GangStepKind.TIMEOUT:
                 fired += (step.application,)
-            elif step.kind is StepKind.ALLOCATION and fired:
+            elif step.kind is GangStepKind.ALLOCATION and fired:
                 found[step.application] = fired
         anyway = set(self.cycle(cluster).placement.admitted) if found else set()
         return {name: found[name] for name in run.placement.admitted if name in found and name not in anyway}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from gangproof.analysis.profiles.releases import Difference, Effect, Prediction, Releases
+from gangproof.analysis.profiles.releases import Difference, Prediction, ReleaseEffect, Releases
 from reference.cluster import NOTHING, Application, Queue
 
 
@@ -57,7 +57,7 @@ def _subtree(queue: Queue) -> list[Queue]:
     return [queue, *(below for child in queue.children for below in _subtree(child))]
 
 
-def _covering_the_request(effect: Effect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
+def _covering_the_request(effect: ReleaseEffect, gangs: Callable[[Prediction], list[Application]]) -> Difference:
     text = "takes victims until they cover every resource of the pod, where earlier releases stop at the second"
     return Difference(text, "YUNIKORN-3137", (), effect, gangs, since=("1.10.0",))
 
@@ -71,25 +71,25 @@ RELEASES: Final = Releases(
             "never preempts on a node that another pending pod has reserved",
             "YUNIKORN-3092",
             ("1.8.0",),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _preempting_beside_pending_gangs,
         ),
         Difference(
             "can use up a queue's preemption attempts on pods that may not preempt",
             "YUNIKORN-3139",
             ("1.8.0",),
-            Effect.BLOCKS,
+            ReleaseEffect.BLOCKS,
             _preempting_in_a_crowded_queue,
         ),
         Difference(
             "chooses other victims, and looks for them outside a queue that is near its maximum",
             "YUNIKORN-3233 and YUNIKORN-3241",
             ("1.9.0",),
-            Effect.VICTIMS,
+            ReleaseEffect.VICTIMS,
             Prediction.evicting,
         ),
-        _covering_the_request(Effect.BLOCKS, _with_small_victims),
-        _covering_the_request(Effect.ADMITS, _pending_with_a_guarantee),
-        _covering_the_request(Effect.EVICTS, _pending_with_a_guarantee),
+        _covering_the_request(ReleaseEffect.BLOCKS, _with_small_victims),
+        _covering_the_request(ReleaseEffect.ADMITS, _pending_with_a_guarantee),
+        _covering_the_request(ReleaseEffect.EVICTS, _pending_with_a_guarantee),
     ),
 )

@@ -44,7 +44,7 @@ class BoundPods:
     ) -> None:
         self._pods = pods
         self._nodes = nodes
-        self._notices = index.notices
+        self._diagnostics = index.diagnostics
         self._shapes = shapes
         self._priorities = priorities
         self._origins = Origins(pods, index)
@@ -67,7 +67,7 @@ class BoundPods:
                         raise
                     self._shapes.drop_rules(pod)
                     text = f"the placement rules of pod {pod.full_name} are ignored: {error.cause}"
-                    self._notices.caveat(pod.source, Caveat("unreadable object", text, effects=Effect.HIDES_USAGE))
+                    self._diagnostics.caveat(pod.source, Caveat("unreadable object", text, effects=Effect.HIDES_USAGE))
                     yield self._read(pod, self._nodes[pod.node])
 
     def _read(

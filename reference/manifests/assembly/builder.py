@@ -7,7 +7,7 @@ the pods to ``add``, sorted into `Part`s of identical pods. For a gang of 4 work
 1. It defines the whole gang, as an `Application` with one task group for each part.
 2. It counts the pods by state, in a `Census`. This gang is partly placed, and 3 pods are left to place.
 3. It reports what keeps the gang waiting. A *hold* is a reason why no scheduler can act on it, such as a missing queue.
-   A *caveat* says what the model leaves out. Both go to ``notices``, which also collects the warnings.
+   A *caveat* says what the model leaves out. Both go to ``diagnostics``, which also collects the warnings.
 4. It judges whether the gang ends, and charges the bound pod to the gang's queue.
 
 An `Object` is a Kubernetes object of the input, and a `Field` is a value with its place in a file. An object is
@@ -68,11 +68,11 @@ class ClusterBuilder:
         # The input, and the helpers that read it.
         self.collection = collection
         self.index = collection.index
-        self.notices = collection.notices
+        self.diagnostics = collection.diagnostics
         self.pods = pods
         """All pods of the input, whichever scheduler they belong to."""
         self.nodes = dict(collection.nodes)
-        self.priorities = Priorities([self.index.of(*kind) for kind in _PRIORITY_CLASSES], self.notices)
+        self.priorities = Priorities([self.index.of(*kind) for kind in _PRIORITY_CLASSES], self.diagnostics)
         self.shapes = Shapes(
             pods, self.index, self.priorities, counts_empty_spread=counts_empty_spread(self.index, system)
         )
@@ -80,7 +80,7 @@ class ClusterBuilder:
 
         # What the scheduler's reader has found.
         self.setup = SchedulerSetup(system=system)
-        self.gangs = GangList(self.notices)
+        self.gangs = GangList(self.diagnostics)
         self.bound = BoundPods(pods, self.nodes, self.index, self.shapes, self.priorities)
 
         # What it leaves for the steps that follow it.
@@ -157,15 +157,15 @@ class ClusterBuilder:
                 self.collection, hold, gang=gang.name, field=field, message=message, system=self.setup.system
             )
         if state is GangState.RUNNING:
-            note_added_pods(self.notices, field, gang.name, pods)
+            note_added_pods(self.diagnostics, field, gang.name, pods)
         elif state is not GangState.FINISHED:
             note_caveats(self.index, source, gang.name, parts, pods)
         if state is not GangState.FINISHED and not counts_succeeded:
-            note_last_pods(self.notices, field, gang.name, pods, census.minimum)
+            note_last_pods(self.diagnostics, field, gang.name, pods, census.minimum)
 
         # The first two calls mark pods whose peers fail. That changes their lifetimes, which the third call records.
-        mark_losses(gang, state, census, self.notices)
-        lifetime = lifetime or gang_lifetime(gang.name, census, self.notices)
+        mark_losses(gang, state, census, self.diagnostics)
+        lifetime = lifetime or gang_lifetime(gang.name, census, self.diagnostics)
         self._charge_bound_pods(gang, parts, census.bound)
 
         status = GangStatus(
@@ -215,7 +215,7 @@ class ClusterBuilder:
         is_finished = isinstance(source, Object) and source.has_condition("Finished")
         waits = not is_finished and (not pods or has_waiting_pods)
         is_admitted = bool(field.peek("status", "admission")) and not is_finished  # by Kueue
-        text = self.notices.skipped(
+        text = self.diagnostics.skipped(
             field,
             f"gang {name}",
             error,
@@ -224,7 +224,7 @@ class ClusterBuilder:
         )
         if has_bound_pods and has_waiting_pods:
             partly = f"{name} has both bound and waiting pods, and its minimum cannot be read"
-            self.notices.caveats[Caveat("unreadable object", partly, name, effects=Effect.SPLITS_GANG)] = None
+            self.diagnostics.caveats[Caveat("unreadable object", partly, name, effects=Effect.SPLITS_GANG)] = None
         if waits and name not in self.gangs:
             gang = Application(name, "", (), namespace=source.namespace)
             status = GangStatus(gang, GangState.WAITING, pod_count(pods), hold=Reason(text, ReasonCode.UNSUPPORTED))

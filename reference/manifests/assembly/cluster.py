@@ -32,7 +32,7 @@ def build_cluster(builder: ClusterBuilder, budgets: tuple[DisruptionBudget, ...]
     statuses, to_place = builder.gangs.numbered(ties_by_name=setup.ties_by_name)
     foreign = tuple(builder.bound.foreign())
     nodes = _with_load(builder.nodes, foreign)
-    expected = expected_gangs(builder.pods, builder.shapes, running, builder.priorities, builder.notices)
+    expected = expected_gangs(builder.pods, builder.shapes, running, builder.priorities, builder.diagnostics)
     if _selects_nodes_by_name(builder, [*(status.definition for status in statuses), *expected], foreign):
         nodes = [with_name_label(node) for node in nodes]
     return Cluster(
@@ -47,7 +47,7 @@ def build_cluster(builder: ClusterBuilder, budgets: tuple[DisruptionBudget, ...]
         foreign=foreign,
         disruption_budgets=budgets,
         settings=setup.settings,
-        caveats=tuple(sorted(builder.notices.caveats)),
+        caveats=tuple(sorted(builder.diagnostics.caveats)),
         system=setup.system,
         resource_quotas=setup.resource_quotas,
         quota_namespaces=tuple(sorted({quota.namespace for quota in builder.index.of("", "ResourceQuota")})),

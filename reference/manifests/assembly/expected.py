@@ -15,13 +15,13 @@ from reference.manifests.core.lifetimes import LASTING, lifetime_when_healthy
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 
 _OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
 """With this taint, the pod garbage collector removes terminating pods without their kubelet."""
 
 
-def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], notices: Notices) -> None:
+def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], diagnostics: Diagnostics) -> None:
     """Record which bound pods are on a lost node, and which the taint eviction controller will delete."""
     taints = {name: found for name, node in nodes.items() if (found := list(_evicting_taints(node)))}
     lost = {name for name, own in taints.items() if any(each.key in NODE_LOSS for each in own)}
@@ -34,7 +34,7 @@ def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], notices: Notice
         pod.troubles = replace(pod.troubles, evicting_taint=taint, is_on_lost_node=pod.node in lost and not is_removed)
     if names := sorted({pod.node for pod in hit if pod.troubles.is_on_lost_node}):
         text = f"pods on a node that is not ready ({sample(names)}) may never finish, and stay terminating if deleted"
-        notices.general_caveat(Caveat("lost nodes", text, effects=Effect.NONE))
+        diagnostics.general_caveat(Caveat("lost nodes", text, effects=Effect.NONE))
 
 
 def _evicting_taints(node: Node) -> Iterator[Taint]:
@@ -51,7 +51,11 @@ def _evicts(taint: Taint, pod: Pod) -> bool:
 
 
 def expected_gangs(
-    pods: Sequence[Pod], shapes: Shapes, running: Mapping[str, RunningPod], priorities: Priorities, notices: Notices
+    pods: Sequence[Pod],
+    shapes: Shapes,
+    running: Mapping[str, RunningPod],
+    priorities: Priorities,
+    diagnostics: Diagnostics,
 ) -> tuple[Application, ...]:
     """Return ``Cluster.expected``. Pods that are sure to end are left out, because they only delay a gang."""
     found: list[Application] = []
@@ -69,7 +73,7 @@ def expected_gangs(
             found.append(replace(gang, application_id=pod.full_name))
     if found:
         text = f"pods that may come later are not placed: {sample([each.name for each in found], 2)}"
-        notices.general_caveat(Caveat.of(CaveatCode.EXPECTED_PODS, text, effects=Effect.NONE))
+        diagnostics.general_caveat(Caveat.of(CaveatCode.EXPECTED_PODS, text, effects=Effect.NONE))
     return tuple(found)
 
 

@@ -59,7 +59,9 @@ class ForeignPods:
         has_elastic_quota = index.in_namespace("scheduling.x-k8s.io", "ElasticQuota", pod.namespace)
         if may_join_queue or has_elastic_quota or pod.spec.list_of("resourceClaims") or read_mounts([pod], index):
             text = f"later pods of {' '.join(pod.owners[0])} may take quota, devices or volumes, which are not counted"
-            self._builder.notices.caveat(pod.source, Caveat("later pods", text, effects=Effect.BLOCKS | Effect.EVICTS))
+            self._builder.diagnostics.caveat(
+                pod.source, Caveat("later pods", text, effects=Effect.BLOCKS | Effect.EVICTS)
+            )
         self.add([pod], is_kube_scheduler=True)
 
     def added_to(self, cluster: Cluster) -> Cluster:
@@ -91,7 +93,7 @@ class ForeignPods:
                     yield self._gang(pod, FOREIGN_SERVICE, count * -(-rest // unit), single, f"the claim for {name}")
         if first := next(filter(self._may_take_room, groups), None):
             text = f"{self._describe(first)} waits, and may keep the room that it gets"
-            self._builder.notices.caveat(first.source, Caveat.of(CaveatCode.FOREIGN_SERVICE, text))
+            self._builder.diagnostics.caveat(first.source, Caveat.of(CaveatCode.FOREIGN_SERVICE, text))
 
     def _as_preemptors(self, cluster: Cluster) -> Iterator[Application]:
         """A gang that waits can be a victim too, if its own scheduler binds it first."""
@@ -106,7 +108,7 @@ class ForeignPods:
         if first := next(filter(self._may_take_room, groups), None):
             text = f"pod {first.full_name} waits for kube-scheduler with priority {priorities.value(first.spec)}"
             text += " and may evict a gang's pods"
-            self._builder.notices.caveat(
+            self._builder.diagnostics.caveat(
                 first.source, Caveat.of(CaveatCode.FOREIGN_PREEMPTOR, text, effects=Effect.EVICTS)
             )
 
@@ -120,7 +122,7 @@ class ForeignPods:
             else:
                 harm = "evict a gang's pods" if Effect.EVICTS in effects else "keep the room that it gets"
                 text = f"{self._describe(pod)} cannot be read, and may {harm}"
-                self._builder.notices.caveat(pod.source, Caveat("unreadable pod", text, effects=effects))
+                self._builder.diagnostics.caveat(pod.source, Caveat("unreadable pod", text, effects=effects))
         return {own[0]: sum(pod.count for pod in own) for own in equal.values()}
 
     def _gang(self, pod: Pod, kind: str, count: int, shape: Shape, part: str = "") -> Application:
@@ -149,7 +151,7 @@ class ForeignPods:
         }
         for namespace, pod in new.items():
             text = f"{self._describe(pod)} may use up a ResourceQuota of namespace {namespace}"
-            self._builder.notices.namespace_caveat(namespace, pod.source, Caveat("foreign quota", text))
+            self._builder.diagnostics.namespace_caveat(namespace, pod.source, Caveat("foreign quota", text))
 
     def _unmodelled_rivals(self) -> list[Pod]:
         """Put the gangs of unmodelled schedulers in doubt, and return their pods, which may stay on any node."""
@@ -170,7 +172,7 @@ class ForeignPods:
                 else:
                     gang = ""
             text = f"the scheduler {pod.scheduler} {consequence}. {HOW_TO_NAME}"
-            builder.notices.caveat(pod.source, Caveat("spec.schedulerName", text, gang))
+            builder.diagnostics.caveat(pod.source, Caveat("spec.schedulerName", text, gang))
         return rivals
 
     def _is_readable(self, pod: Pod) -> bool:

@@ -15,22 +15,22 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pod_security import pod_security_caveats
 from reference.manifests.core.pods import Pod
+from reference.manifests.diagnostics import Diagnostics, PlaceOf
 from reference.manifests.field_caveats import object_caveats, pod_caveats, template_caveats
-from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.validation import pod_refusals, workload_refusals
 from reference.parsing.document import Field
 
 
-def note_added_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod]) -> None:
+def note_added_pods(diagnostics: Diagnostics, field: Field, gang: str, pods: Sequence[Pod]) -> None:
     """Add the caveats that still matter for a running gang: those about pods that its workload may add."""
     workload = pods[0].workload if pods else None
     if workload:
         for each in workload.caveats:
             if Effect.ADDS_PODS in each.effects:
-                notices.caveat(field, replace(each, gang=gang))
+                diagnostics.caveat(field, replace(each, gang=gang))
 
 
-def note_last_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod], minimum: int) -> None:
+def note_last_pods(diagnostics: Diagnostics, field: Field, gang: str, pods: Sequence[Pod], minimum: int) -> None:
     """Where succeeded pods do not count, a Job's last pods may be too few, because pods do not end together."""
     workloads = {id(pod.workload): pod.workload for pod in pods if pod.workload and not pod.workload.finished}
     jobs = [own for own in workloads.values() if any(each.count and each.runs_in_waves for each in own.pod_sets)]
@@ -38,7 +38,7 @@ def note_last_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod
     is_partly_bound = any(pod.is_bound for pod in pods) and any(pod.is_waiting for pod in pods)
     if minimum > 1 and jobs and (is_partly_bound or not is_last_wave):
         text = f"the last of its completions can be fewer than its minimum of {minimum} and may never start"
-        notices.caveat(field, Caveat("spec.completions", text, gang, effects=Effect.BLOCKS | Effect.ADDS_PODS))
+        diagnostics.caveat(field, Caveat("spec.completions", text, gang, effects=Effect.BLOCKS | Effect.ADDS_PODS))
 
 
 def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[Part], pods: Sequence[Pod]) -> None:
@@ -60,11 +60,11 @@ def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[
     if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
         found.append((source.field, Caveat("status", text, effects=Effect.ASSUMES)))
-    found += _of_mixed_roles(parts, index.notices)
+    found += _of_mixed_roles(parts, index.diagnostics)
     for field, caveat in refusals:
-        index.notices.refusal(field, replace(caveat, gang=gang))
+        index.diagnostics.refusal(field, replace(caveat, gang=gang))
     for field, caveat in found:
-        index.notices.caveat(field, replace(caveat, gang=gang))
+        index.diagnostics.caveat(field, replace(caveat, gang=gang))
 
 
 def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
@@ -89,11 +89,11 @@ def _is_from_manifest(pod: Pod) -> bool:
     return not is_stored(owner) and not owner.peek("status")
 
 
-def _of_mixed_roles(parts: Sequence[Part], notices: Notices) -> Iterator[tuple[Field, Caveat]]:
+def _of_mixed_roles(parts: Sequence[Part], diagnostics: Diagnostics) -> Iterator[tuple[Field, Caveat]]:
     for role in dict.fromkeys(part.role for part in parts if part.role):
         own = [p for p in parts if p.role == role and any(pod.is_waiting and not pod.hold for pod in p.pods)]
         if len(own) > 1:
-            notices.place(PlaceOf.PODS_THAT_DIFFER, role, own[0].pods[0].source)
+            diagnostics.place(PlaceOf.PODS_THAT_DIFFER, role, own[0].pods[0].source)
             if 0 < sum(part.least for part in own) < sum(part.size for part in own):
                 text = f"the pods of {role!r} differ: those that must run are taken in file order"
                 yield own[0].pods[0].source, Caveat("role minimum", text, effects=Effect.NONE)

@@ -16,24 +16,24 @@ from reference.cluster.status import Lifetime
 from reference.manifests.assembly.census import Census
 from reference.manifests.core.lifetimes import container_failure, lifetime_of
 from reference.manifests.core.pods import Pod
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 
 
-def mark_losses(gang: Application, state: GangState, census: Census, notices: Notices) -> None:
+def mark_losses(gang: Application, state: GangState, census: Census, diagnostics: Diagnostics) -> None:
     """Mark the bound pods of a gang that is losing pods, by termination or by a taint."""
     is_failing = state is GangState.RUNNING and census.is_losing_pods
     evicted = next((pod for pod in census.bound if pod.troubles.evicting_taint), None)
     if evicted and len(census.pods) > 1:
         taint = evicted.troubles.evicting_taint
         text = f"pod {evicted.full_name} is evicted if node {evicted.node} keeps the taint {taint}"
-        notices.caveat(evicted.source, Caveat("tolerationSeconds", text, effects=Effect.EVICTS))
+        diagnostics.caveat(evicted.source, Caveat("tolerationSeconds", text, effects=Effect.EVICTS))
         is_failing = is_failing or census.minimum > 1
     if gang.is_gang and is_failing:
         for pod in census.bound:
             pod.mark_failing_peer()
 
 
-def gang_lifetime(gang: str, census: Census, notices: Notices) -> Lifetime:
+def gang_lifetime(gang: str, census: Census, diagnostics: Diagnostics) -> Lifetime:
     """Return whether the gang ends. A failing container makes that uncertain, and marks all its bound pods."""
     first = next((pod for pod in census.pods if not _is_stuck_terminating(pod)), None)
     lifetime = lifetime_of(first) if first else Lifetime.UNKNOWN
@@ -41,7 +41,7 @@ def gang_lifetime(gang: str, census: Census, notices: Notices) -> Lifetime:
     if broken is None or lifetime is Lifetime.SERVICE:
         return lifetime
     text = f"pod {broken.full_name} is in {container_failure(broken)}, so the gang may never finish"
-    notices.caveat(broken.source, Caveat("container status", text, gang, effects=Effect.NONE))
+    diagnostics.caveat(broken.source, Caveat("container status", text, gang, effects=Effect.NONE))
     for pod in census.bound:
         pod.mark_failing_peer()
     return Lifetime.UNCERTAIN

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from reference.cluster import Application, GangStatus
 from reference.cluster.owners import Ownership
 from reference.manifests.assembly.gangs import Part
-from reference.manifests.notices import Notices, PlaceOf
+from reference.manifests.diagnostics import Diagnostics, PlaceOf
 from reference.parsing.document import Field
 
 
@@ -29,8 +29,8 @@ class _Entry:
 class GangList:
     """The gangs of one cluster, by name."""
 
-    def __init__(self, notices: Notices) -> None:
-        self._notices = notices
+    def __init__(self, diagnostics: Diagnostics) -> None:
+        self._diagnostics = diagnostics
         self._entries: dict[str, _Entry] = {}
         self.parts: dict[str, Sequence[Part]] = {}
         """The pods of each gang, sorted into parts of identical pods."""
@@ -46,7 +46,7 @@ class GangList:
         self, field: Field, created: int | None, number: int, status: GangStatus, left: Application | None
     ) -> None:
         """Add a gang whose state is decided. ``left`` is the part that a scheduler can place now."""
-        self._notices.place(PlaceOf.GANG, status.name, field)
+        self._diagnostics.place(PlaceOf.GANG, status.name, field)
         self._entries[status.name] = _Entry(created=created, number=number, status=status, left=left)
 
     def unique_name(self, name: str, kind: str) -> str:
@@ -81,7 +81,7 @@ class GangList:
     def _warn_of_undated(self) -> None:
         undated = [entry.created is None for entry in self._entries.values() if entry.left]
         if any(undated) and not all(undated):
-            self._notices.add_general(
+            self._diagnostics.add_general(
                 f"{sum(undated)} of {len(undated)} applications have no creationTimestamp: they count as "
                 "submitted after the others, in file order"
             )

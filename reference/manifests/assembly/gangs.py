@@ -24,7 +24,7 @@ from reference.cluster.status import required_pods
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.shape import Shape
 from reference.manifests.core.shapes import Shapes
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.workloads.base import PodSet, Workload
 from reference.parsing.document import Field
 
@@ -231,11 +231,11 @@ def task_groups(
     return groups, total
 
 
-def levels_down_to(label: Field, topology: Topology | None, missing: str, notices: Notices) -> tuple[str, ...]:
+def levels_down_to(label: Field, topology: Topology | None, missing: str, diagnostics: Diagnostics) -> tuple[str, ...]:
     """Return the levels down to ``label``. Without a topology, use the label alone, with the caveat ``missing``."""
     name = label.name("a node label")
     if topology is None:
-        notices.caveat(
+        diagnostics.caveat(
             label,
             Caveat(f"Topology {name}", f"{missing}: each value of {name} counts as one domain", effects=Effect.ASSUMES),
         )

@@ -34,7 +34,7 @@ def report_missing_object(
     kind = _missing_kind(hold, system)
     if kind:
         hold = doubted(hold, kind, contents.index, gang=field, message=message)  # uncertain if the input is partial
-    contents.notices.finding(field, f"gang {gang}: {hold}", hold)
+    contents.diagnostics.finding(field, f"gang {gang}: {hold}", hold)
     return hold
 
 

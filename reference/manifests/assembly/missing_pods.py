@@ -99,8 +99,8 @@ def _of_partial_set(workload: Workload, pod_set: PodSet, pods: Sequence[Pod], mi
         f"{source.kind} {workload.full_name} has {pod_set.count - missing} of the {pod_set.count} pods "
         f"of {pod_set.name}: the others are not counted"
     )
-    index.notices.add(source.field, text, "fewer pods than replicas")
-    index.notices.caveats[_MISSING_PODS] = None
+    index.diagnostics.add(source.field, text, "fewer pods than replicas")
+    index.diagnostics.caveats[_MISSING_PODS] = None
     if not _may_be_refused(workload, pod_set, index):
         return None
     pod = _template(workload, pod_set, missing, index, ())

@@ -12,14 +12,14 @@ from typing import Final
 from reference.cluster import Caveat, Cluster, Constraints, Effect, Node, Resources, TaskGroup, total
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.pods import Pod
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 
 _SUBJECT: Final = "spec.nodeName"
 _OF_THE_GANG: Final = Effect.BLOCKS_LATER | Effect.PROTECTS_VICTIMS | Effect.ADMITS
 _OF_A_RIVAL: Final = Effect.SKIPS_ADMISSION | Effect.MOVES_PODS
 
 
-def note_named_nodes(cluster: Cluster, members: Mapping[str, Sequence[Pod]], notices: Notices) -> None:
+def note_named_nodes(cluster: Cluster, members: Mapping[str, Sequence[Pod]], diagnostics: Diagnostics) -> None:
     """Add caveats for each gang with such a template, and for the waiting gangs that want its node or its quota."""
     templates = {
         gang: own
@@ -32,14 +32,14 @@ def note_named_nodes(cluster: Cluster, members: Mapping[str, Sequence[Pod]], not
     unaffected = {app.name: app for app in cluster.applications}
     for gang, pods in templates.items():
         text = f"the pods of {gang} have a nodeName, so they skip the scheduler: the kubelet runs or fails them at once"
-        notices.caveat(pods[0].source, Caveat(_SUBJECT, text, gang, effects=_OF_THE_GANG, is_about_input=True))
+        diagnostics.caveat(pods[0].source, Caveat(_SUBJECT, text, gang, effects=_OF_THE_GANG, is_about_input=True))
         names = {pod.named_node for pod in pods}
         nodes = [node for node in cluster.nodes if node.name in names]
         text = f"the pods of {gang} can take room on {pods[0].named_node} ahead of any other gang"
         for rival in [app for app in unaffected.values() if app.name != gang]:
             fits = (node.can_hold(g.pod_resource, g.constraints) for node in nodes for g in rival.task_groups)
             if any(fits) or any({gang, rival.name} <= sharing for sharing in scarce):
-                notices.caveat(pods[0].source, Caveat(_SUBJECT, text, rival.name, effects=_OF_A_RIVAL))
+                diagnostics.caveat(pods[0].source, Caveat(_SUBJECT, text, rival.name, effects=_OF_A_RIVAL))
                 del unaffected[rival.name]  # one reason is enough
     if unaffected.keys() <= templates.keys():  # every gang has its caveat
         return
@@ -47,7 +47,7 @@ def note_named_nodes(cluster: Cluster, members: Mapping[str, Sequence[Pod]], not
     for name, pushed in _displaced(cluster, rivals):
         if name not in templates:
             text = f"pods with a nodeName can push {pushed} onto the nodes that {name} needs"
-            notices.caveats[Caveat(_SUBJECT, text, name, effects=_OF_A_RIVAL)] = None
+            diagnostics.caveats[Caveat(_SUBJECT, text, name, effects=_OF_A_RIVAL)] = None
 
 
 def _displaced(cluster: Cluster, rivals: set[str]) -> Iterator[tuple[str, str]]:

@@ -88,9 +88,11 @@ def _skipping_unreadable(obj: Object, index: Index) -> Iterator[None]:
     except ManifestError as error:
         if not is_stored(obj.field):
             raise
-        index.notices.skipped(obj.field, f"{obj.kind} {obj.full_name}", error, waiting=() if has_ended(obj) else None)
+        index.diagnostics.skipped(
+            obj.field, f"{obj.kind} {obj.full_name}", error, waiting=() if has_ended(obj) else None
+        )
         if not obj.field.peek("status", "completionTime"):
-            index.notices.unread_work.add("unreadable object")
+            index.diagnostics.unread_work.add("unreadable object")
 
 
 def _role(pod: Pod, workload: Workload) -> str:

@@ -68,7 +68,7 @@ def note_missing_services(contents: Contents, cluster: Cluster, pods: Iterable[P
     else:
         return
     text = f"{why}: the scheduler may spread the pods of a Service over other nodes"
-    contents.notices.general_caveat(Caveat.of(CaveatCode.SERVICES, text, effects=Effect.NONE))
+    contents.diagnostics.general_caveat(Caveat.of(CaveatCode.SERVICES, text, effects=Effect.NONE))
 
 
 def _lacks_its_service(pod: Pod) -> bool:
@@ -88,7 +88,7 @@ class _Finder:
             try:
                 selectors[service.full_name] = _service_selector(service), list(service.owners())
             except ManifestError as error:
-                contents.notices.add(service.field, f"skipping a Service that cannot be read: {error.cause}")
+                contents.diagnostics.add(service.field, f"skipping a Service that cannot be read: {error.cause}")
         for selector, owners in selectors.values():
             if selector:
                 self._service_owners[selector].update(owners)

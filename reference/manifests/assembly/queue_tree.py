@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.reasons import Caveat, Effect, Reason, ReasonCode
 from reference.cluster.resources import Resources
-from reference.manifests.notices import Notices, PlaceOf
+from reference.manifests.diagnostics import Diagnostics, PlaceOf
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 
@@ -48,10 +48,10 @@ class NamedQueues:
         return Reason(f"queue {name} does not exist", ReasonCode.MISSING_QUEUE, queue=name)
 
 
-def assumed_queue(name: str, source: Field, notices: Notices) -> Declared:
+def assumed_queue(name: str, source: Field, diagnostics: Diagnostics) -> Declared:
     """Return a queue without limits, for an input that has no Queue objects."""
     text = f"the input has no Queue objects: assuming that {name!r} has no limits but the size of the cluster"
-    notices.caveat(source, Caveat("Queue", text, effects=Effect.ASSUMES))
+    diagnostics.caveat(source, Caveat("Queue", text, effects=Effect.ASSUMES))
     return Declared(name, Queue(name), None, source)
 
 
@@ -60,7 +60,7 @@ def segment(name: str) -> str:
     return name.replace(".", "_")
 
 
-def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> NamedQueues:
+def plant(declared: Mapping[str, Declared], root: Queue, diagnostics: Diagnostics) -> NamedQueues:
     """Build the tree below ``root``, with siblings sorted by name. Raise ManifestError for a cycle.
 
     Parents and the keys of the result are keys of ``declared``. A missing parent is a finding.
@@ -70,7 +70,7 @@ def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> Na
     for key, each in declared.items():
         if each.parent is not None and each.parent not in declared:
             text = f"the parent {each.parent!r} of queue {each.name!r} does not exist"
-            notices.finding(each.parent_field or each.source, text)
+            diagnostics.finding(each.parent_field or each.source, text)
             detached.append((key, each.parent))
         children.setdefault(each.parent, []).append((key, each))
     orphans: dict[str, str] = {}
@@ -85,7 +85,7 @@ def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> Na
             if depth > _MAX_DEPTH:
                 raise each.source.invalid(f"queues are nested more than {_MAX_DEPTH} levels deep")
             paths[key] = path = f"{above}.{segment(each.name)}"
-            notices.place(PlaceOf.QUEUE, path, each.source)
+            diagnostics.place(PlaceOf.QUEUE, path, each.source)
             inner = tuple(build(key, path, depth + 1))
             yield replace(each.settings, name=path, children=inner, is_parent=each.settings.is_parent or bool(inner))
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from reference.cluster.gang import CompositeGroup
 from reference.cluster.topology import TopologyConstraint
 from reference.manifests.assembly.gangs import Part
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field
 
 MAX_SLICES = 10_000
@@ -25,14 +25,14 @@ class Slices:
     near: tuple[TopologyConstraint, ...] = ()
 
 
-def slice_part(part: Part, slices: Slices, notices: Notices, place: Field) -> tuple[list[Part], CompositeGroup]:
+def slice_part(part: Part, slices: Slices, diagnostics: Diagnostics, place: Field) -> tuple[list[Part], CompositeGroup]:
     """Return the slices, and their composite group, which has the name and topology of ``part``."""
     count = part.size // slices.size
     if count > MAX_SLICES:
         raise place.invalid(f"{count:,} slices exceed the limit of {MAX_SLICES:,}")
     if part.least < slices.least * slices.size:
         text = f"the required slices raise the minimum of {part.name!r} to {slices.least * slices.size} pods"
-        notices.add(place, text, "slices above minimum")
+        diagnostics.add(place, text, "slices above minimum")
     least = max(slices.least, -(-part.least // slices.size))
     width = len(str(count - 1))
     size = slices.size

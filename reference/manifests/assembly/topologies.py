@@ -8,10 +8,10 @@ from reference.cluster import (
     Topology,
 )
 from reference.manifests.core.objects import Object, by_name
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 
 
-def read_topologies(objects: Iterable[Object], notices: Notices) -> tuple[Topology, ...]:
+def read_topologies(objects: Iterable[Object], diagnostics: Diagnostics) -> tuple[Topology, ...]:
     """Read Topology objects, sorted by name. Raise ManifestError."""
     found: list[Topology] = []
     for name, each in sorted(by_name(objects, namespaced=False).items()):

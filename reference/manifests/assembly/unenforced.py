@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 
 from reference.manifests.core.pods import Pod
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field
 
 
@@ -31,14 +31,14 @@ class Unenforced:
         """Return whether the pod's job is known not to get this."""
         return (request, _job_of(pod)) in self._found
 
-    def report(self, notices: Notices) -> None:
+    def report(self, diagnostics: Diagnostics) -> None:
         """Make one finding of all jobs with the same cause."""
         for (request, job), (stated, cause) in self._found.items():
             if request is Request.QUEUE:
                 text = f"{job} names queue {stated.value}, but does not run in it: {cause}"
             else:
                 text = f"{job} asks for a gang, but its pods are bound one by one: {cause}"
-            notices.finding(stated, text, f"{request} {cause}")
+            diagnostics.finding(stated, text, f"{request} {cause}")
 
 
 def _job_of(pod: Pod) -> str:

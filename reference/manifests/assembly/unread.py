@@ -15,7 +15,7 @@ from reference.manifests.assembly.queue_tree import segment
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.shapes import Shapes
-from reference.manifests.notices import Unread
+from reference.manifests.diagnostics import Unread
 from reference.parsing.document import ManifestError
 
 _SUBJECT: Final = "unreadable object"

@@ -22,5 +22,5 @@ def read_node_pools(builder: ClusterBuilder) -> tuple[NodePool, ...]:
     )
     if pools and builder.gangs.has_waiting():
         text = f"{pools[0].autoscaler} may add nodes, but only existing nodes count"
-        builder.notices.caveats[Caveat.of(CaveatCode.NODE_AUTOSCALER, text, effects=Effect.NONE)] = None
+        builder.diagnostics.caveats[Caveat.of(CaveatCode.NODE_AUTOSCALER, text, effects=Effect.NONE)] = None
     return pools

@@ -47,7 +47,7 @@ def read_pools(builder: ClusterBuilder) -> Iterator[NodePool]:
             elif _condition(each, "Initialized") != "True" and not each.metadata.get("deletionTimestamp"):
                 yield _launching(each)
         except ManifestError as error:
-            builder.notices.add(each.field, f"{each.kind} {each.name} cannot be read: {error.where}: {error.cause}")
+            builder.diagnostics.add(each.field, f"{each.kind} {each.name} cannot be read: {error.where}: {error.cause}")
             yield NodePool(KARPENTER, each.kind, each.name, remark="cannot be read")
     labels = [node.labels for node in builder.nodes.values()]
     if pools:

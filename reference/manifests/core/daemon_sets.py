@@ -45,8 +45,8 @@ def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Se
             added += _pods_of(each, named, hosted, index)
         except ManifestError as error:
             text = f"the pods of DaemonSet {text_at(each.field, 'metadata', 'name')} are not counted: {error.cause}"
-            index.notices.caveat(each.field, Caveat("DaemonSet", text, is_about_input=True))
-            index.notices.unread_work.add("DaemonSet")
+            index.diagnostics.caveat(each.field, Caveat("DaemonSet", text, is_about_input=True))
+            index.diagnostics.unread_work.add("DaemonSet")
     return added
 
 
@@ -72,7 +72,7 @@ def _pods_of(obj: Object, nodes: Sequence[Node], hosted: _Hosted, index: Index) 
         if refusal or existing or (only_node and not has_room):
             why = refusal or ("they replace different pods" if existing else "their node has no room")
             text = f"the pods of DaemonSet {obj.name} are not placed: {why}"
-            index.notices.caveat(obj.field, Caveat("DaemonSet", text, effects=Effect.NONE))
+            index.diagnostics.caveat(obj.field, Caveat("DaemonSet", text, effects=Effect.NONE))
             yield replace(
                 _pod(obj, template, node, _waiting_for(node.name, spec)), future=FuturePod(may_come_later=True)
             )

@@ -7,15 +7,15 @@ from collections.abc import Iterator
 from reference.cluster import Taint
 from reference.errors import InputError
 from reference.manifests.core.objects import Object
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Document, Field
 
 
 class Index:
-    """Objects by API group and kind, in reading order. Readers report what they assume or skip to ``notices``."""
+    """Objects by API group and kind, in reading order. Readers report what they assume or skip to ``diagnostics``."""
 
-    def __init__(self, notices: Notices) -> None:
-        self.notices = notices
+    def __init__(self, diagnostics: Diagnostics) -> None:
+        self.diagnostics = diagnostics
         self.extended_taints: set[Taint] = set()
         """The NoSchedule taints whose keys may name extended resources."""
         self.provider = ""

@@ -14,7 +14,7 @@ from reference.manifests.core.objects import Object, timestamp, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import at
 from reference.manifests.core.times import Times
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 
 if TYPE_CHECKING:
     from reference.manifests.workloads.base import Workload
@@ -58,10 +58,10 @@ class Overdue:
 class Leftovers:
     """Collects the leftovers of one input. Each object is judged at the time at which it was seen."""
 
-    def __init__(self, times: Times, notices: Notices) -> None:
+    def __init__(self, times: Times, diagnostics: Diagnostics) -> None:
         self._times = times
         self.found: list[Leftover] = []
-        self._notices = notices
+        self._diagnostics = diagnostics
 
     def overdue(self, remaining: Sequence[Object | Pod], start: int | None, seconds: int = 0) -> Overdue | None:
         """Say how long a timer had expired when the objects that it should remove were seen.
@@ -90,7 +90,7 @@ class Leftovers:
 
     def note(self, text: str, gang: str = "") -> None:
         """Add a caveat. If it names a ``gang``, no answer relies on that gang's timeout."""
-        self._notices.caveats[Caveat.of(CaveatCode.OVERDUE, text, gang, effects=Effect.NONE)] = None
+        self._diagnostics.caveats[Caveat.of(CaveatCode.OVERDUE, text, gang, effects=Effect.NONE)] = None
 
     def find(self, pods: Sequence[Pod]) -> None:
         """Add the leftovers that do not depend on the scheduler."""

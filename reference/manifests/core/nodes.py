@@ -8,11 +8,11 @@ from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.constraints import read_effect
 from reference.manifests.core.objects import is_stored
 from reference.manifests.core.templates import at
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field
 
 
-def read_node(field: Field, notices: Notices) -> Node:
+def read_node(field: Field, diagnostics: Diagnostics) -> Node:
     """Read a node's allocatable resources, labels, taints and cordon."""
     metadata = field.need("metadata", "metadata with a name")
     name = metadata.need("name", "the node's name").name("the node's name")
@@ -21,25 +21,27 @@ def read_node(field: Field, notices: Notices) -> Node:
     unschedulable = spec.get("unschedulable") if spec else None
     return Node(
         name=name,
-        capacity=_capacity(field, notices),
+        capacity=_capacity(field, diagnostics),
         labels=labels.string_map() if labels else {},
         taints=tuple(read_taint(t) for t in spec.list_of("taints")) if spec else (),
         schedulable=not (unschedulable and unschedulable.boolean()),
     )
 
 
-def _capacity(field: Field, notices: Notices) -> Resources:
+def _capacity(field: Field, diagnostics: Diagnostics) -> Resources:
     if is_stored(field) and not any(at(field, "status", key) for key in ("allocatable", "capacity")):
-        notices.finding(field, "the node has not reported its capacity: no pod is placed on it", "no capacity")
+        diagnostics.finding(field, "the node has not reported its capacity: no pod is placed on it", "no capacity")
         return Resources({PODS: 0})
     status = field.need("status", "status.allocatable")
     amounts = status.get("allocatable")
     if amounts is None:
         amounts = status.need("capacity", "status.allocatable (or at least status.capacity)")
-        notices.add(status, "the node has no allocatable: using capacity, which includes system reserves", "capacity")
+        diagnostics.add(
+            status, "the node has no allocatable: using capacity, which includes system reserves", "capacity"
+        )
     capacity = kubernetes_resources(amounts)
     if PODS not in capacity:
-        notices.add(amounts, "the node does not limit pods: assuming any number fits", "node pods")
+        diagnostics.add(amounts, "the node does not limit pods: assuming any number fits", "node pods")
     return capacity
 
 

@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import Final
 
 from reference.manifests.core.templates import text_at
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field
 
 CORE: Final = ""
@@ -226,11 +226,11 @@ def by_name(objects: Iterable[Object], namespaced: bool = True) -> dict[str, Obj
     return {each.full_name if namespaced else each.name: each for each in objects}
 
 
-def unread(field: Field | None, notices: Notices, what: str, *used: str) -> None:
+def unread(field: Field | None, diagnostics: Diagnostics, what: str, *used: str) -> None:
     """Warn about the members of ``field`` that are not among ``used``."""
     if field is not None and (rest := [key for key, _ in field.members() if key not in used]):
         text = f"ignoring these fields of {what}: {', '.join(sorted(rest))}"
-        notices.add(field.child(rest[0], field.mapping()[rest[0]]), text, text, of_key=True)
+        diagnostics.add(field.child(rest[0], field.mapping()[rest[0]]), text, text, of_key=True)
 
 
 def whole_number(field: Field | None, default: int, least: int = 0) -> int:

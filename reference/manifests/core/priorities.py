@@ -7,7 +7,7 @@ from typing import Final
 
 from reference.cluster import Caveat, Effect
 from reference.manifests.core.objects import Object, as_sent, by_name
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field
 
 _BUILT_IN: Final = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
@@ -17,8 +17,8 @@ _LARGEST: Final = 2**31
 class Priorities:
     """Resolves priority classes. ``classes`` has the objects of each kind."""
 
-    def __init__(self, classes: Iterable[Iterable[Object]], notices: Notices) -> None:
-        self._notices = notices
+    def __init__(self, classes: Iterable[Iterable[Object]], diagnostics: Diagnostics) -> None:
+        self._diagnostics = diagnostics
         self._values = {("PriorityClass", name): value for name, value in _BUILT_IN.items()}
         defaults: list[tuple[int, str]] = []
         self._never_preempt: set[str] = set()
@@ -61,7 +61,7 @@ class Priorities:
             return self._values[kind, text]
         if text:
             assumed = f"{kind} {text!r} is not in the input: assuming priority {self._default}"
-            self._notices.caveat(name, Caveat(f"{kind} {text}", assumed, effects=Effect.ASSUMES))
+            self._diagnostics.caveat(name, Caveat(f"{kind} {text}", assumed, effects=Effect.ASSUMES))
         return self._default
 
     @property

@@ -327,7 +327,7 @@ class Installations:
             self._set_unknown(chart, f"{doubt}: name that file, or pass the rendered ConfigMap")
         elif text is None:
             path = ".".join(chart.configuration[0])
-            contents.notices.add(values.source, f"these values of {chart.title}'s chart do not set {path}")
+            contents.diagnostics.add(values.source, f"these values of {chart.title}'s chart do not set {path}")
             if chart.system is System.KUEUE:
                 contents.config_files.is_kueue_stock = True
         elif isinstance(text.value, dict) and chart.system is System.KUEUE:
@@ -387,7 +387,7 @@ class Installations:
         return field.document.file in self._contents.named_files
 
     def _skip(self, values: _Values, why: str) -> None:
-        self._contents.notices.add(values.source, f"skipping these values of {values.chart.title}'s chart: {why}")
+        self._contents.diagnostics.add(values.source, f"skipping these values of {values.chart.title}'s chart: {why}")
 
     def _set_unknown(self, chart: Chart, why: str) -> None:
         self._contents.config_files.unknown[chart.system.value] = why

@@ -147,7 +147,7 @@ class KaiGangs:
         is_set_by_operator = workload is not None and workload.source.group == "ray.io"
         if not first.scheduler and not first.requested_system and not is_set_by_operator:
             text = f"{name} does not set schedulerName kai-scheduler, so KAI ignores it: assuming that it is set"
-            builder.notices.caveat(first.source, Caveat("spec.schedulerName", text, name))
+            builder.diagnostics.caveat(first.source, Caveat("spec.schedulerName", text, name))
         source = workload.source if workload else first
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
         self._note_stated_minimum(status.definition, first, minimum)
@@ -173,14 +173,16 @@ class KaiGangs:
         has_extra_pods = sum(part.size for part in parts) > max(minimum, sum(part.least for part in parts))
         if has_extra_pods and any(constraint.required for topology in topologies for constraint in topology):
             text = "KAI may start a gang in a domain that holds only its minimum, but its stand-in needs room for all"
-            self.builder.notices.caveat(source, Caveat("topology", text, gang.name, effects=Effect.ADMITS_IF_POSSIBLE))
+            self.builder.diagnostics.caveat(
+                source, Caveat("topology", text, gang.name, effects=Effect.ADMITS_IF_POSSIBLE)
+            )
 
     def _note_other_queue_label(self, gang: Application, pod: Pod) -> None:
         default, other = _queue_labels(self.builder.release)
         if pod.scheduler != "runai-scheduler" and not pod.label(default) and (stated := pod.label(other)):
             releases = "since 0.6" if default == QUEUE_LABELS[0] else "before 0.6"
             text = f"{releases}, KAI reads the label {other} only if it is configured to: use {default}"
-            self.builder.notices.caveat(stated, Caveat(other, text, gang.name, effects=self._either_way(gang)))
+            self.builder.diagnostics.caveat(stated, Caveat(other, text, gang.name, effects=self._either_way(gang)))
 
     def _note_stated_minimum(self, gang: Application, pod: Pod, minimum: int) -> None:
         """Report an annotation with a minimum that the release ignores, or that the model does not apply."""
@@ -190,7 +192,7 @@ class KaiGangs:
             if of_job_set and of_job_set.value != str(minimum):
                 text = f"{grouper.MIN_MEMBER} of a JobSet is not applied: it counts pods or replicated jobs, by release"
                 effects = self._either_way(gang) | Effect.SPLITS_GANG
-                builder.notices.caveat(of_job_set, Caveat(grouper.MIN_MEMBER, text, gang.name, effects=effects))
+                builder.diagnostics.caveat(of_job_set, Caveat(grouper.MIN_MEMBER, text, gang.name, effects=effects))
         elif (stated := of_job_set or of_job) and stated.value not in ("0", "1") and minimum == 1:
             is_inner_job = pod.workload is not None and pod.workload.source.group != "batch" and not of_job_set
             place, first = ("the Jobs of a JobSet", "0.16") if is_inner_job else ("a Job or JobSet", "0.14.1")
@@ -206,7 +208,7 @@ class KaiGangs:
         """Keep a gang in its node pool. Each scheduler shard sees one pool, and the default one has no label."""
         for name in sorted({name for part in parts for name in part.shape.request if name.startswith(_OTHER_GPUS)}):
             text = f"KAI charges {name} to the queue's gpu limit, which is not modelled"
-            self.builder.notices.caveat(source, Caveat(name, text, gang.name))
+            self.builder.diagnostics.caveat(source, Caveat(name, text, gang.name))
         if not self._has_pools:
             return parts
         rule = (
@@ -235,7 +237,7 @@ class KaiGangs:
     def _note_preemptibility(self, gang: Application, source: Field, stated: Field | None) -> None:
         if (stated.value == "non-preemptible") if stated else gang.priority >= NOT_PREEMPTIBLE:
             text = "KAI keeps a gang that is not preemptible within its queue's quota; only the limit is modelled"
-            self.builder.notices.caveat(source, Caveat("preemptibility", text, gang.name))
+            self.builder.diagnostics.caveat(source, Caveat("preemptibility", text, gang.name))
 
     def _link(self, gang: _Gang, listed: list[Field]) -> None:
         """Record the children of each subgroup, with "" for the PodGroup. Report pods that are in no leaf."""
@@ -264,7 +266,7 @@ class KaiGangs:
         for leaf, pods in gang.members.items():
             if leaf not in leaves:
                 text = f"skipping a pod that names none of its PodGroup's subgroups ({', '.join(sorted(leaves))})"
-                self.builder.notices.caveat(pods[0].source, Caveat(SUB_GROUP, text, gang.source.full_name))
+                self.builder.diagnostics.caveat(pods[0].source, Caveat(SUB_GROUP, text, gang.source.full_name))
 
     def _top(self, gang: _Gang) -> bool:
         """Add all subgroups, under a composite if only some are required. Return whether enough have their pods."""
@@ -301,7 +303,7 @@ class KaiGangs:
         members = gang.members.get(name, [])
         if (size := pod_count(members)) < least:
             gang.short = short_of_pods(size, least, f"pods of subgroup {name}")
-            self.builder.notices.add(gang.source.field, gang.short)
+            self.builder.diagnostics.add(gang.source.field, gang.short)
             return False
         parts, composites = leaf_group(name, members, least, near, self.builder.shapes)
         gang.parts += parts
@@ -325,4 +327,4 @@ class KaiGangs:
             for stated in defined.spec.list_of("levels"):
                 if text_at(stated, "alias") == level.value:
                     level = replace(level, value=text_at(stated, "nodeLabel"))
-        return levels_down_to(level, topology, "its Topology is not in the input", self.builder.notices)
+        return levels_down_to(level, topology, "its Topology is not in the input", self.builder.diagnostics)

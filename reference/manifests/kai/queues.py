@@ -17,8 +17,8 @@ from reference.manifests.assembly.queue_tree import Declared, NamedQueues, assum
 from reference.manifests.core.objects import Object, by_name
 from reference.manifests.core.priorities import number
 from reference.manifests.core.templates import at
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.field_caveats import object_caveats
-from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
@@ -29,18 +29,18 @@ _UNITS: Final = {"gpu": (GPU, DEVICE), "cpu": (VCORE, 1), "memory": (MEMORY, 10*
 _LARGEST_WEIGHT: Final = 2**31 - 1
 
 
-def read_kai_queues(objects: Iterable[Object], named: Mapping[str, Field], notices: Notices) -> NamedQueues:
+def read_kai_queues(objects: Iterable[Object], named: Mapping[str, Field], diagnostics: Diagnostics) -> NamedQueues:
     """Return the tree. Without any Queue object, the queues ``named`` by gangs are assumed to have no limits."""
-    declared = {name: _declared(each, notices) for name, each in by_name(objects, namespaced=False).items()}
+    declared = {name: _declared(each, diagnostics) for name, each in by_name(objects, namespaced=False).items()}
     if not declared:
-        declared = {name: assumed_queue(name, place, notices) for name, place in named.items()}
-    return plant(declared, Queue(ROOT), notices)
+        declared = {name: assumed_queue(name, place, diagnostics) for name, place in named.items()}
+    return plant(declared, Queue(ROOT), diagnostics)
 
 
-def _declared(each: Object, notices: Notices) -> Declared:
+def _declared(each: Object, diagnostics: Diagnostics) -> Declared:
     spec = each.spec
     for caveat in object_caveats(each):
-        notices.caveat(each.field, caveat)
+        diagnostics.caveat(each.field, caveat)
     parent = spec.get("parentQueue")
     maximum, deserved = dict[str, int](), dict[str, int]()
     weights: dict[str, int] = {}
@@ -54,16 +54,16 @@ def _declared(each: Object, notices: Notices) -> Declared:
                 maximum[name] = most
             if (own := _amount(field.get("quota"), unit)) is not None:
                 deserved[name] = own
-            weights[kind] = _weight(field.get("overQuotaWeight"), notices)
+            weights[kind] = _weight(field.get("overQuotaWeight"), diagnostics)
     if unset := [kind for kind in _UNITS if at(spec, "resources", kind, "limit") is None]:
         maximum |= {_UNITS[kind][0]: 0 for kind in unset}
         text = f"queue {each.name} sets no limit for {', '.join(unset)}: KAI treats that as 0 (-1 is unlimited)"
-        notices.add(spec, text, "unset limit")
+        diagnostics.add(spec, text, "unset limit")
     deserved = {name: min(amount, maximum.get(name, amount)) for name, amount in deserved.items()}
     weight = next((weights[kind] for kind in _UNITS if kind in weights), 1)
     if len(set(weights.values())) > 1 and resources is not None:
         text = f"overQuotaWeight differs by resource: using {weight} for all resources"
-        notices.add(resources, text, "weights by resource")
+        diagnostics.add(resources, text, "weights by resource")
     return Declared(
         each.name,
         Queue(
@@ -90,12 +90,12 @@ def _amount(field: Field | None, unit: int) -> int | None:
     return int(Decimal(value) * unit)  # requests are whole base units, so a fraction of one admits nothing more
 
 
-def _weight(field: Field | None, notices: Notices) -> int:
+def _weight(field: Field | None, diagnostics: Diagnostics) -> int:
     if field is None:
         return 1
     value = field.value
     if (type(value) is not int and not isinstance(value, Decimal)) or not 0 <= value <= _LARGEST_WEIGHT:
         raise field.error("a weight, 0 or more")
     if value != int(value):
-        notices.add(field, f"rounding the weight {value} down", "broken weight")
+        diagnostics.add(field, f"rounding the weight {value} down", "broken weight")
     return int(value)

@@ -43,14 +43,14 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index = builder.index
     # Early releases of KAI use Kueue's Topology kind.
     builder.setup.topologies = read_topologies(
-        index.of(*TOPOLOGY_KIND) or index.of("kueue.x-k8s.io", "Topology"), builder.notices
+        index.of(*TOPOLOGY_KIND) or index.of("kueue.x-k8s.io", "Topology"), builder.diagnostics
     )
     groups = Groups(index.of(GROUP, "PodGroup"))
     members, rest = groups.sort(within_quotas(builder, pods), lambda pod: pod.annotations.raw.get(POD_GROUP))
     ungrouped = [*rest, *(own[0] for name, own in members.items() if name not in groups.objects)]
     named = {queue_name(pod, builder.release): pod.source for pod in ungrouped}
     named |= {queue_name(each): each.field for each in groups.objects.values() if queue_name(each)}
-    gangs = KaiGangs(builder, read_kai_queues(index.of(GROUP, "Queue"), named, builder.notices))
+    gangs = KaiGangs(builder, read_kai_queues(index.of(GROUP, "Queue"), named, builder.diagnostics))
     builder.setup.queues = gangs.queues.tree
     for name, own in members.items():
         with builder.isolated(groups.objects.get(name) or own[0], name, own):
@@ -78,7 +78,7 @@ def _note_evictions(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     waiting = next((pod for pod in pods if pod.is_waiting and pod.hold is None), None)
     if waiting and any(each.priority < NOT_PREEMPTIBLE for each in builder.bound.running.values()):
         text = "KAI's preemption, reclaim and consolidation are not modelled: a pending gang may evict running pods"
-        builder.notices.caveat(waiting.source, Caveat("preemption", text, effects=Effect.ASSUMES))
+        builder.diagnostics.caveat(waiting.source, Caveat("preemption", text, effects=Effect.ASSUMES))
 
 
 KAI: Final = QueueSystem(System.KAI, ((GROUP, "Queue"), (GROUP, "PodGroup"), TOPOLOGY_KIND), _claims, _read)

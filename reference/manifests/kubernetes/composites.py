@@ -93,7 +93,7 @@ def _add_leaf(name: str, group: Group, gang: GangContents, builder: ClusterBuild
     gang.pods += group.pods
     size = pod_count(group.members)
     if size < max(group.least, 1):
-        builder.notices.add(group.source.field, f"PodGroup {name}: {short_of_pods(size, group.least)}")
+        builder.diagnostics.add(group.source.field, f"PodGroup {name}: {short_of_pods(size, group.least)}")
         return False
     parts, composites = leaf_group(group.name, group.members, group.least, group.near, builder.shapes)
     has_unequal_pods = bool(composites)

@@ -71,22 +71,22 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
             first, profile = found.setdefault(name, (config, each))
             if (first.value, profile.value) != (config.value, each.value):
                 text = f"the profile {name} is defined more than once: the one at {first.location} is used"
-                builder.notices.caveat(config, Caveat("duplicate object", text, effects=Effect.ASSUMES))
+                builder.diagnostics.caveat(config, Caveat("duplicate object", text, effects=Effect.ASSUMES))
     chosen = modelled_scheduler(pods)
     for name in _wanted_schedulers(pods):
         if name != chosen and (stated := found.get(name) or found.get(chosen)):
             text = f"only one profile is modelled: the pods of {name} are placed with that of {chosen}"
-            builder.notices.caveat(stated[1], Caveat("profiles", text, effects=Effect.ASSUMES))
+            builder.diagnostics.caveat(stated[1], Caveat("profiles", text, effects=Effect.ASSUMES))
     if chosen not in found:
         return None, set(found)
     _note_mistakes(found[chosen][0], builder.index)
     for caveat in _caveats(*found[chosen]):
-        builder.notices.caveat(found[chosen][1], caveat)
+        builder.diagnostics.caveat(found[chosen][1], caveat)
     if any(pod.is_waiting and pod.claimed is not NO_CLAIMS for pod in pods):
         for name in _FOR_CLAIMS:
             if _weight(found[chosen][1], "filter", name) == 0:
                 text = f"the scheduler plugin {name} is disabled, but this answer still applies its rule"
-                builder.notices.caveat(
+                builder.diagnostics.caveat(
                     found[chosen][1], Caveat(name, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS)
                 )
     return _profile(*found[chosen]), set(found)
@@ -160,7 +160,7 @@ def _configurations(contents: Contents, *, reports_errors: bool = True) -> list[
                     documents += embedded_yaml(text)
                 except ManifestError as error:  # it may be a script or a template that only mentions the kind
                     if reports_errors:
-                        contents.notices.skipped(text, f"ConfigMap {each.full_name}", error)
+                        contents.diagnostics.skipped(text, f"ConfigMap {each.full_name}", error)
     return [each for each in documents if isinstance(each.value, dict) and each.value.get("kind") == KIND]
 
 

@@ -16,8 +16,8 @@ from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.requests import effective_request
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.field_caveats import object_caveats
-from reference.manifests.notices import Notices
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE, ROOT
 
 PARENT: Final = f"{ROOT}.elastic"
@@ -25,7 +25,7 @@ _NATIVE: Final = frozenset({VCORE, MEMORY, "ephemeral-storage"})
 
 
 def read_quotas(
-    objects: Iterable[Object], notices: Notices, pods: Sequence[Pod] = ()
+    objects: Iterable[Object], diagnostics: Diagnostics, pods: Sequence[Pod] = ()
 ) -> tuple[QueueTree, Mapping[str, str]]:
     """Return the tree, and the queue of each namespace that has a quota. Raises ManifestError."""
     quotas: dict[str, Object] = {}
@@ -33,7 +33,7 @@ def read_quotas(
         if quotas.setdefault(each.namespace, each) is not each:
             raise each.name_field().invalid(f"namespace {each.namespace!r} already has an ElasticQuota")
         for caveat in object_caveats(each):
-            notices.caveat(each.field, caveat)
+            diagnostics.caveat(each.field, caveat)
     requested: set[str] = set()
     for pod in pods:
         if pod.is_active and pod.namespace in quotas:

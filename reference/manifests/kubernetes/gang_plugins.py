@@ -45,7 +45,7 @@ class GangPlugins:
             )
             if is_kept:
                 caveat = replace(caveat, gang=gang, effects=Effect.EVICTS | Effect.BLOCKS | Effect.ADMITS)
-            self._builder.notices.caveats[caveat] = None
+            self._builder.diagnostics.caveats[caveat] = None
         if not is_kept:
             _let_pods_need_peers(pods)
         return is_kept

@@ -83,7 +83,7 @@ class GroupForest:
             for group in workload.spec.list_of("podGroups"):
                 group_name = group.need("name", "the group's name").name()
                 least = least_of(group.need("policy", "basic or gang"), "minCount")
-                self._builder.notices.caveat(workload.field, _VERSION)
+                self._builder.diagnostics.caveat(workload.field, _VERSION)
                 self.groups[f"{name}/{group_name}"] = Group(
                     source=workload, name=f"{workload.name}/{group_name}", least=least, spec=workload.spec
                 )

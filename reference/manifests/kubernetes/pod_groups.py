@@ -179,4 +179,4 @@ class _GroupReader:
             # The builder looks for fields that are not modelled only in ``source``, and not in the groups below it.
             for descendant in gang.descendants:
                 for caveat in object_caveats(descendant):
-                    self.builder.notices.caveat(descendant.field, replace(caveat, gang=status.name))
+                    self.builder.diagnostics.caveat(descendant.field, replace(caveat, gang=status.name))

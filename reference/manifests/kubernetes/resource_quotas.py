@@ -122,12 +122,12 @@ def _note_terminations(builder: ClusterBuilder, parts: Sequence[tuple[str, Part]
     for pod, gang in refused.items():
         if pod.workload and pod.workload.source.group == "batch.volcano.sh":
             text = "Volcano terminates a Job whose pods a ResourceQuota refuses for about three minutes"
-            builder.notices.caveat(pod.source, Caveat("refused pods", text, gang, effects=Effect.TERMINATES))
+            builder.diagnostics.caveat(pod.source, Caveat("refused pods", text, gang, effects=Effect.TERMINATES))
     for gang, part in parts:
         if (pod := part.pods[-1]).is_template and pod.workload:
             if _may_fail_to_submit(pod, refused):
                 text = "the Spark operator fails an application if a ResourceQuota refuses its driver at every attempt"
-                builder.notices.caveat(pod.source, Caveat("refused pods", text, gang, effects=Effect.TERMINATES))
+                builder.diagnostics.caveat(pod.source, Caveat("refused pods", text, gang, effects=Effect.TERMINATES))
 
 
 def _note_count_limits(builder: ClusterBuilder, parts: Sequence[tuple[str, Part]], sources: Sequence[Object]) -> None:
@@ -160,7 +160,7 @@ def _note_later_pods(builder: ClusterBuilder, source: Object, jobs: Mapping[str,
     text = f"ResourceQuota {quota.name} counts finished pods too, and has no room for all its completions"
     for gang, job in jobs.items():
         if job.source.namespace == source.namespace and job.later > room:
-            builder.notices.caveat(
+            builder.diagnostics.caveat(
                 source.field, Caveat("spec.completions", text, gang, effects=Effect.BLOCKS | Effect.ADDS_PODS)
             )
 
@@ -177,7 +177,7 @@ def _note_object_counts(builder: ClusterBuilder, quota: Object, templates: Seque
             text = f"has no room in {key} for what its controller may create"
         caveat = Caveat("object count", f"ResourceQuota {quota.full_name} {text}", is_about_input=True)
         for gang in gangs:
-            builder.notices.caveat(hard, replace(caveat, gang=gang))
+            builder.diagnostics.caveat(hard, replace(caveat, gang=gang))
 
 
 def is_over_quota(pod: Pod) -> bool:
@@ -210,7 +210,7 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
                 replaced = sum(quota.usage(pod, key) * pod.count for pod in pods if pod not in late)
                 if any(quota.usage(pod, key) > left - ask + replaced for pod in late):
                     text = f"ResourceQuota {quota.name} has no room for its later pods beside their placeholders"
-                    builder.notices.caveat(source.field, Caveat("late pods", text, gang.name))
+                    builder.diagnostics.caveat(source.field, Caveat("late pods", text, gang.name))
     if refusals:
         _note_refused_placeholders(builder, gang, *refusals[0], admits_one=admits_one)
     return bool(refusals)
@@ -230,13 +230,15 @@ def _note_refused_placeholders(
 ) -> None:
     cause = f"ResourceQuota {source.full_name} has no room in {key} for both the pods and their placeholders"
     text = f"{cause}: if YuniKorn cannot create a placeholder, it schedules the pods one by one"
-    builder.notices.caveat(source.field, Caveat("ResourceQuota", text, gang.name, effects=Effect.BLOCKS_PLACEHOLDERS))
+    builder.diagnostics.caveat(
+        source.field, Caveat("ResourceQuota", text, gang.name, effects=Effect.BLOCKS_PLACEHOLDERS)
+    )
     if admits_one:
         text = (
             f"ResourceQuota {source.full_name} admits only some placeholders of {gang.name}: YuniKorn deletes "
             "them, and may then never schedule the pods that would have replaced them"
         )
-        builder.notices.caveat(source.field, Caveat.of(CaveatCode.DELETED_PLACEHOLDERS, text, gang.name))
+        builder.diagnostics.caveat(source.field, Caveat.of(CaveatCode.DELETED_PLACEHOLDERS, text, gang.name))
 
 
 def note_placeholder_races(
@@ -263,7 +265,7 @@ def note_placeholder_races(
                 f"other new pods may leave ResourceQuota {quota.name} room for only some placeholders of {name}: "
                 "YuniKorn deletes them, and may then never schedule the pods that would have replaced them"
             )
-            builder.notices.caveat(source.field, Caveat.of(CaveatCode.DELETED_PLACEHOLDERS, text, name))
+            builder.diagnostics.caveat(source.field, Caveat.of(CaveatCode.DELETED_PLACEHOLDERS, text, name))
 
 
 def note_executor_quota(builder: ClusterBuilder) -> None:
@@ -283,7 +285,7 @@ def note_executor_quota(builder: ClusterBuilder) -> None:
             pod.mark_failing_peer()  # at worst it waits for ever, and keeps its room from any gang
         if first := next((pod for pod in unserved if pod.is_bound), None):
             text = f"ResourceQuota {quota.name} may have no room for an executor of the driver {first.full_name}"
-            builder.notices.namespace_caveat(first.namespace, first.source, Caveat("executor quota", text))
+            builder.diagnostics.namespace_caveat(first.namespace, first.source, Caveat("executor quota", text))
 
 
 def used_without(source: Object, pods: Sequence[Pod]) -> dict[str, str]:
@@ -306,7 +308,7 @@ class _Quota(QuotaLimits):
             if scope.key not in _SCOPES and self.hard:
                 text = f"ResourceQuota {self.name} is not applied: its scope {scope.key} is not modelled"
                 caveat = Caveat("ResourceQuota", text, effects=Effect.BLOCKS_PLACEHOLDERS)
-                builder.notices.namespace_caveat(source.namespace, source.field, caveat)
+                builder.diagnostics.namespace_caveat(source.namespace, source.field, caveat)
         self.used: Counter[str] = Counter()
         reported = quota_amounts(source.status.get("used"))
         if self.hard.keys() - reported.keys():

@@ -51,9 +51,9 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     if objects := index.of(COSCHEDULING, "ElasticQuota"):
         from reference.manifests.kubernetes.elastic_quotas import read_quotas
 
-        builder.setup.queues, quotas = read_quotas(objects, builder.notices, pods)
+        builder.setup.queues, quotas = read_quotas(objects, builder.diagnostics, pods)
         text = "ElasticQuotas are applied as limits only: their rules for preemption and reclaim are not modelled"
-        builder.notices.caveats[Caveat("CapacityScheduling", text, effects=Effect.ASSUMES)] = None
+        builder.diagnostics.caveats[Caveat("CapacityScheduling", text, effects=Effect.ASSUMES)] = None
     profiles = read_gangs(builder, pods, lambda namespace: quotas.get(namespace, DEFAULT_QUEUE))
     for pod in pods:
         if pod.is_bound and pod.namespace in quotas and pod.full_name not in builder.bound.running:
@@ -67,7 +67,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
             "kube-scheduler's PodGroup cycle stands in for the Coscheduling plugin, "
             "which places and preempts pod by pod and holds nodes until its timeout"
         )
-        builder.notices.caveats[Caveat("Coscheduling", text, effects=Effect.ASSUMES)] = None
+        builder.diagnostics.caveats[Caveat("Coscheduling", text, effects=Effect.ASSUMES)] = None
     elif len(ray := index.of("ray.io", "RayCluster")) == 1 and not is_stored(ray[0].field):
         # One new RayCluster alone is a question for Ray's autoscaler.
         is_alone = all(pod.workload is not None and pod.workload.source is ray[0] for pod in pods)

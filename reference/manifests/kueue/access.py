@@ -75,6 +75,6 @@ class QueueAccess:
             return False
         if known is None and any(each.key != NAMESPACE_NAME for each in selector):
             text = f"Namespace {namespace} is not given: it is assumed to match ClusterQueue {queue.name}"
-            self._builder.notices.namespace_caveat(namespace, stated, Caveat("spec.namespaceSelector", text))
+            self._builder.diagnostics.namespace_caveat(namespace, stated, Caveat("spec.namespaceSelector", text))
             return True
         return matches_all(selector, labels)

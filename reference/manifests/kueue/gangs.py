@@ -93,6 +93,6 @@ def _add_one_by_one(reader: ImpliedWorkloads, pods: list[Pod]) -> None:
             f"{job.source.kind} {job.full_name} is not queued as a whole: "
             "Kueue admits its pods one by one, although they may need each other"
         )
-        reader.builder.notices.add(job.source.field, text, "queue label")
+        reader.builder.diagnostics.add(job.source.field, text, "queue label")
         for gang in gangs:
-            reader.builder.notices.caveats[Caveat("queue label", text, gang)] = None
+            reader.builder.diagnostics.caveats[Caveat("queue label", text, gang)] = None

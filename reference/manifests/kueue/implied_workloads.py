@@ -120,25 +120,25 @@ class ImpliedWorkloads:
                 self.builder.unenforced.add(Request.QUEUE, pod, stated, cause)
             for key in (PRIORITY_CLASS, _MAX_EXEC_TIME):
                 if key in pod.labels and key not in job.labels:
-                    self.builder.notices.finding(pod.labels[key], f"Kueue reads {key} only as a label of the job")
+                    self.builder.diagnostics.finding(pod.labels[key], f"Kueue reads {key} only as a label of the job")
             for stated in pod.stated_anywhere(_TOPOLOGY_ANNOTATIONS.keys() - pod.annotations.keys()):
                 text = f"Kueue reads {stated.path[-1]} only as an annotation of the pod template"
-                self.builder.notices.finding(stated, text)
+                self.builder.diagnostics.finding(stated, text)
 
     def _note_min_parallelism(self, job: Job, template: Pod, gang: str) -> None:
         """Report an annotation that Kueue ignores, or one for which its webhook refuses a new Job."""
-        notices = self.builder.notices
+        diagnostics = self.builder.diagnostics
         annotations = job.source.annotations().raw
         stated = template.annotation(MIN_PARALLELISM)
         if stated and not _min_parallelism(job):
-            notices.add(stated, f"Kueue reads {MIN_PARALLELISM} only in the metadata of a Job of batch/v1")
+            diagnostics.add(stated, f"Kueue reads {MIN_PARALLELISM} only in the metadata of a Job of batch/v1")
         # A stored Job has passed the webhook, and an admission may since have lowered its parallelism to the minimum.
         if job.source.group != "batch" or MIN_PARALLELISM not in annotations or is_stored(job.source.field):
             return
         size = job.pod_sets[0].count
         if not _is_count(annotations[MIN_PARALLELISM], size - 1):  # whether or not PartialAdmission is enabled
             text = f"Kueue refuses a Job unless {MIN_PARALLELISM} is above 0 and below its number of pods ({size})"
-            notices.caveat(job.source.field, Caveat(MIN_PARALLELISM, text, gang))
+            diagnostics.caveat(job.source.field, Caveat(MIN_PARALLELISM, text, gang))
 
     def _implied_queue(self, local: str, namespace: str, *, is_labelled: bool) -> str:
         queue = self.queues.resolve(local, namespace)

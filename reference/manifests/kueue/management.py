@@ -84,7 +84,7 @@ class Management:
 
     def note_ignored(self, pod: Pod, unenforced: Unenforced) -> None:
         """Report why Kueue ignores a pod that names a queue, and hold it if nothing resumes its job."""
-        job, notices = pod.workload, self._index.notices
+        job, diagnostics = pod.workload, self._index.diagnostics
         label = pod.label(QUEUE_NAME)
         if label is None or not pod.is_active:
             return
@@ -103,7 +103,7 @@ class Management:
             text = (
                 f"Kueue's webhook is assumed to suspend {name}: if it skips the namespace, the job runs without quota"
             )
-            notices.caveat(label, Caveat("managedJobsNamespaceSelector", text, job.full_name))
+            diagnostics.caveat(label, Caveat("managedJobsNamespaceSelector", text, job.full_name))
         if job.suspended or is_intercepted:
             pod.hold = Reason(f"{name} is suspended, and Kueue does not resume it: {cause}", ReasonCode.SUSPENDED)
 
@@ -137,7 +137,7 @@ class Management:
         known, selector = self._index.find(CORE, "Namespace", namespace), self._config.namespaces
         if known is None and any(each.key != NAMESPACE_NAME for each in selector):
             text = f"Namespace {namespace} is not given: it is assumed to match Kueue's managedJobsNamespaceSelector"
-            self._index.notices.caveats[Caveat("managedJobsNamespaceSelector", text)] = None
+            self._index.diagnostics.caveats[Caveat("managedJobsNamespaceSelector", text)] = None
             return True
         labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}
         return matches_all(selector, labels)

@@ -160,7 +160,7 @@ class PodSetReader:
 
     def _keys(self, label: Field, flavor: Flavor) -> tuple[str, ...]:
         topology = next((each for each in self.builder.setup.topologies if each.name == flavor.topology), None)
-        return levels_down_to(label, topology, "no Topology of the flavor is given", self.builder.notices)
+        return levels_down_to(label, topology, "no Topology of the flavor is given", self.builder.diagnostics)
 
     def _sliced(
         self, part: Part, request: Field | None, flavor: Flavor, gang: str
@@ -174,11 +174,11 @@ class PodSetReader:
             text = f"Kueue places only whole slices of {size} pods, so {part.size % size} of {part.size} may stay gated"
             effects = Effect.BLOCKS | Effect.SPLITS_GANG
             if not part.pods or any(pod.is_waiting for pod in part.pods):
-                self.builder.notices.caveat(request, Caveat("podSetSliceSize", text, gang, effects=effects))
+                self.builder.diagnostics.caveat(request, Caveat("podSetSliceSize", text, gang, effects=effects))
             return [part], None
         if part.size % size:
             raise request.need("podSetSliceSize", "a size").error(f"a divisor of the count ({part.size})")
         near = (TopologyConstraint(self._keys(level, flavor)),)
         if size == part.size or not part.size:
             return [replace(part, topology=(*part.topology, *near))], None
-        return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
+        return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.diagnostics, request)

@@ -17,9 +17,9 @@ from reference.cluster.resources import Resources
 from reference.cluster.settings.kueue import QueueSpec, ResourceFlavor
 from reference.manifests.assembly.queue_tree import Declared, NamedQueues, plant
 from reference.manifests.core.objects import Object, by_name
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.field_caveats import object_caveats
 from reference.manifests.kueue.queue_specs import read_flavor, read_queue_spec, stop_policy
-from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
@@ -75,7 +75,7 @@ def read_kueue_queues(
     cluster_queues: Iterable[Object],
     local_queues: Iterable[Object],
     flavors: Iterable[Object],
-    notices: Notices,
+    diagnostics: Diagnostics,
     topologies: Iterable[Topology] = (),
     *,
     partial_kinds: Collection[str] = (),
@@ -87,26 +87,28 @@ def read_kueue_queues(
     objects = leaves | {_COHORT + name: each for name, each in by_name(cohorts, namespaced=False).items()}
     for each in (*objects.values(), *local.values(), *given.values()):
         for caveat in object_caveats(each):
-            notices.caveat(each.spec, replace(caveat, text=f"{each.kind} {each.name}: {caveat.text}"))
+            diagnostics.caveat(each.spec, replace(caveat, text=f"{each.kind} {each.name}: {caveat.text}"))
     declared: dict[str, Declared] = {}
     for key, each in objects.items():
         link = "cohort" if key in leaves else "parent"
         above = each.spec.get(link + "Name") or each.spec.get(link)
         _declare(declared, key, each, above, Queue(each.name, is_parent=key not in leaves), set(leaves))
     weights = _weights({key: objects[key].spec if key in objects else None for key in declared})
-    paths = plant(declared, Queue(ROOT), notices).paths  # rejects cycles before the quotas are summed
+    paths = plant(declared, Queue(ROOT), diagnostics).paths  # rejects cycles before the quotas are summed
     specs: dict[str, QueueSpec] = {}
     closed: dict[str, Reason] = {}
     for key, node in declared.items():
         node.settings = replace(node.settings, weight=weights[key])
         names = paths[key], paths.get(node.parent or "", "")
         specs[key] = read_queue_spec(objects[key].spec, *names) if key in objects else QueueSpec(*names)
-        if key in leaves and (reason := _why_inactive(leaves[key], specs[key], given, levels, partial_kinds, notices)):
+        if key in leaves and (
+            reason := _why_inactive(leaves[key], specs[key], given, levels, partial_kinds, diagnostics)
+        ):
             specs[key], closed[key] = replace(specs[key], active=False), reason
     quotas = {key: _summed(spec, specs.values()) for key, spec in specs.items()}
     _Limits(declared, quotas).apply()
     return KueueQueues(
-        plant(declared, Queue(ROOT), notices),
+        plant(declared, Queue(ROOT), diagnostics),
         {name: quotas[name] for name in leaves},
         {name: read_flavor(each, levels) for name, each in sorted(given.items())},
         {name: each.spec.need("clusterQueue", "the name of a ClusterQueue") for name, each in local.items()},
@@ -121,7 +123,7 @@ def _why_inactive(
     flavors: Mapping[str, Object],
     topologies: Mapping[str, object],
     partial_kinds: Collection[str],
-    notices: Notices,
+    diagnostics: Diagnostics,
 ) -> Reason | None:
     """An object counts as missing if the input has all others of its kind, or some others and the status agrees."""
     if policy := stop_policy(queue):
@@ -134,10 +136,10 @@ def _why_inactive(
         for name in (name for name in wanted if name and name not in given):
             if given and (is_inactive or kind not in partial_kinds):
                 text = f"ClusterQueue {queue.name} is inactive: {kind} {name} does not exist"
-                notices.finding(queue.spec, text)
+                diagnostics.finding(queue.spec, text)
                 return Reason(text, ReasonCode.MISSING_OBJECT, queue=spec.name)
             text = f"the {kind} {name!r} is not given: it is assumed to exist and to allow every node"
-            notices.caveat(queue.spec, Caveat(kind, text))
+            diagnostics.caveat(queue.spec, Caveat(kind, text))
     if condition and is_inactive:
         text = f"ClusterQueue {queue.name} is inactive: {condition.optional('message', Field.string, 'see its status')}"
         return Reason(text, ReasonCode.QUEUE_CLOSED, queue=spec.name)

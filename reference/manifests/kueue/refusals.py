@@ -33,7 +33,7 @@ def note_refusals(contents: Contents, of_managed_jobs: Set[Pod], release: Releas
             kind = RUN_KINDS.get(job.kind, job.kind)
             for fault in _faults(job, kind, release):
                 caveat = refusal("Kueue's webhook", f"Kueue refuses a {kind} {fault}")
-                contents.notices.refusal(job.field, replace(caveat, gang=gang))
+                contents.diagnostics.refusal(job.field, replace(caveat, gang=gang))
 
 
 def _faults(job: Object, kind: str, release: Release) -> Iterator[str]:

@@ -56,7 +56,9 @@ class StaleWorkloads:
             return Reason(text, ReasonCode.SHORT_OF_PODS, orphan=1)
         if ago or is_orphan or (is_deleted and not has_pods):
             text = f"Workload {stored.full_name} has outlived its job, and may keep its quota"
-            self.builder.notices.caveat(stored.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, stored.full_name))
+            self.builder.diagnostics.caveat(
+                stored.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, stored.full_name)
+            )
         elif (
             is_empty
             and stored.has_condition("Evicted")
@@ -64,7 +66,9 @@ class StaleWorkloads:
             and not self.builder.collection.times.is_stated(stored)
         ):
             text = f"the input does not show how long Workload {stored.full_name} has kept its quota since its eviction"
-            self.builder.notices.caveat(stored.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, stored.full_name))
+            self.builder.diagnostics.caveat(
+                stored.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, stored.full_name)
+            )
         return None
 
     def of_invalid_job(self, pods: Sequence[Pod]) -> Reason | None:

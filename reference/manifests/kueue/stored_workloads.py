@@ -150,7 +150,7 @@ class StoredWorkloads:
             template = _with_job_name(template, stored)
             if admission is None:
                 for caveat in (*pod_caveats(template), *pod_refusals(template)):
-                    builder.notices.caveat(template, replace(caveat, gang=stored.full_name))
+                    builder.diagnostics.caveat(template, replace(caveat, gang=stored.full_name))
             shape = builder.shapes.of_template(template, stored.namespace)
             pod_sets.append((Part(name, least, size, shape), pod_set.get("topologyRequest")))
         return pod_sets, requested
@@ -161,7 +161,7 @@ class StoredWorkloads:
                 f"the Workload is admitted, but {job.source.kind} {job.source.full_name} is still suspended: "
                 "it is assumed that Kueue resumes it; if this lasts, check that nothing else sets spec.suspend"
             )
-            self.builder.notices.caveat(stored.field, Caveat("spec.suspend", text, status.name))
+            self.builder.diagnostics.caveat(stored.field, Caveat("spec.suspend", text, status.name))
 
     def _with_claims(self, workload: Object, pod_sets: PodSets) -> tuple[PodSets, Reason | None]:
         """Return the pod sets with the claims of their pods, and the hold of pods that are not in the input."""
@@ -170,7 +170,7 @@ class StoredWorkloads:
             stand_in = None if part.pods else self.builder.stand_ins.get((workload.full_name, part.name))
             claimed = of_pod_set([stand_in] if stand_in else part.pods)
             for caveat in claimed.caveats:
-                self.builder.notices.caveat(workload.field, replace(caveat, gang=workload.full_name))
+                self.builder.diagnostics.caveat(workload.field, replace(caveat, gang=workload.full_name))
             hold = hold or (claimed.hold if stand_in else None)
             found.append((replace(part, shape=part.shape.claiming(claimed)), request))
         return found, hold
@@ -186,7 +186,7 @@ class StoredWorkloads:
             if not any(node.capacity.amount(name) for node in self.builder.nodes.values()):
                 text = f"no node has {name}, but the {kind} of Workload {stored.full_name} may need it only as quota"
                 caveat = Caveat("quota-only resource", text, status.name, effects=Effect.BLOCKS | Effect.FREES_ROOM)
-                self.builder.notices.caveat(stored.field, caveat)
+                self.builder.diagnostics.caveat(stored.field, caveat)
 
     def _priority(self, spec: Field) -> int:
         """v1beta1 names the class in priorityClassName and its kind in priorityClassSource."""

@@ -60,17 +60,23 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     from reference.manifests.kueue.submitters import submitter_doubts
     from reference.manifests.kueue.workloads import Workloads
 
-    index, notices = builder.index, builder.notices
+    index, diagnostics = builder.index, builder.diagnostics
     config = installed_configuration(builder.collection)
     for document in documents(builder.collection):
         note_configuration(document, CONFIGURATION_GROUP, "Configuration", index)
     for source, caveat in config.caveats:
-        notices.caveat(source, caveat)
-    builder.setup.topologies = read_topologies(index.of(GROUP, "Topology"), notices)
+        diagnostics.caveat(source, caveat)
+    builder.setup.topologies = read_topologies(index.of(GROUP, "Topology"), diagnostics)
     cohorts, cluster_queues, local_queues, flavors = (index.of(GROUP, kind) for kind in _KINDS[:4])
     partial_kinds = [kind for kind in ("ResourceFlavor", "Topology") if may_have_more(index, kind)]
     queues = read_kueue_queues(
-        cohorts, cluster_queues, local_queues, flavors, notices, builder.setup.topologies, partial_kinds=partial_kinds
+        cohorts,
+        cluster_queues,
+        local_queues,
+        flavors,
+        diagnostics,
+        builder.setup.topologies,
+        partial_kinds=partial_kinds,
     )
     if not config.gates["TopologyAwareScheduling"]:
         queues.flavors = {name: replace(each, levels=()) for name, each in queues.flavors.items()}
@@ -94,19 +100,19 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         doubts = (management.integration_doubt(pod, units[pod]) for pod in members if pod in units)
         if doubt := next(filter(None, doubts), ""):
             effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE
-            notices.caveats[Caveat("integrations.frameworks", doubt, gang, effects=effects)] = None
-    notices.caveats.update(dict.fromkeys(submitter_doubts(builder)))
+            diagnostics.caveats[Caveat("integrations.frameworks", doubt, gang, effects=effects)] = None
+    diagnostics.caveats.update(dict.fromkeys(submitter_doubts(builder)))
     builder.setup.settings = replace(builder.setup.settings, kueue=replace(settings, workloads=workloads.by_name()))
     nothing = {queues.queues.paths[name]: missing for name, missing in workloads.uncovered.items() if missing}
     for name, missing in sorted(nothing.items()):
         resources = ", ".join(sorted(map(resource_name, missing)))
-        notices.add_general(f"queue {name} has no quota of {resources}: Workloads that request it are not admitted")
+        diagnostics.add_general(f"queue {name} has no quota of {resources}: Workloads that request it are not admitted")
     root = without_use_of(queues.queues.tree.root, nothing)
     builder.setup.queues = QueueTree(root)
 
     def unmanaged(namespace: str) -> str:
         if builder.setup.queues.find(UNMANAGED) is None:
-            notices.add_general(f"gangs that no queue manages are in {UNMANAGED}, without limits")
+            diagnostics.add_general(f"gangs that no queue manages are in {UNMANAGED}, without limits")
             builder.setup.queues = QueueTree(replace(root, children=(*root.children, Queue(UNMANAGED))))
         return UNMANAGED
 

@@ -70,7 +70,7 @@ class Workloads:
         for check in queue.admission_checks:
             if not check.flavors or not possible_flavors.isdisjoint(check.flavors):
                 text = f"admission check {check.name} is not modelled: new Workloads are assumed to pass it"
-                self.builder.notices.caveats[Caveat("spec.admissionChecks", text, gang)] = None
+                self.builder.diagnostics.caveats[Caveat("spec.admissionChecks", text, gang)] = None
 
 
 def add_deadline(pods: Sequence[Pod], seconds: int) -> None:

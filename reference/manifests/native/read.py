@@ -23,9 +23,9 @@ from dataclasses import replace
 from typing import Final, cast
 
 from reference.cluster import Application, Cluster, Node, Resources
+from reference.manifests.diagnostics import Diagnostics, PlaceOf
 from reference.manifests.native.codec import codec_of
 from reference.manifests.native.upgrade import unread_work_of
-from reference.manifests.notices import Notices, PlaceOf
 from reference.parsing.document import Field
 
 FORMAT: Final = "cluster/v1"
@@ -54,13 +54,13 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
     return cluster, dict(zip((node.name for node in cluster.nodes), root.list_of("nodes"), strict=True))
 
 
-def note_places(root: Field, notices: Notices) -> None:
+def note_places(root: Field, diagnostics: Diagnostics) -> None:
     """Record where the queues and gangs of a native document are defined."""
     for _, name, queue in _queues(root.need("queues", "the root queue")):
-        notices.place(PlaceOf.QUEUE, name, queue)
+        diagnostics.place(PlaceOf.QUEUE, name, queue)
     definitions = [status.need("definition", "a gang") for status in root.list_of("statuses")]
     for gang in (*root.list_of("applications"), *definitions):
-        notices.place(PlaceOf.GANG, gang.need("name", "a name").string(), gang)
+        diagnostics.place(PlaceOf.GANG, gang.need("name", "a name").string(), gang)
 
 
 def _queues(queue: Field, parent: str = "") -> Iterator[tuple[str, str, Field]]:

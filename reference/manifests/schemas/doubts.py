@@ -20,7 +20,7 @@ from reference.cluster import Caveat
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_dumped, is_stored
 from reference.manifests.core.templates import section, text_at
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.schemas.mistakes import EITHER_WAY, Mistake, object_mistakes
 from reference.manifests.schemas.newer_fields import newer_field_doubt, newer_fields, slips
 from reference.manifests.schemas.running_releases import RunningReleases
@@ -67,16 +67,16 @@ def note_manifests(contents: Contents) -> bool:
         for mistake in _mistakes(obj, releases):
             if mistake.is_unknown_key and releases.may_have_newer_keys(obj.group):
                 caveat = newer_field_doubt(mistake)
-                contents.notices.add(mistake.field, caveat.text, caveat.text, of_key=True)
+                contents.diagnostics.add(mistake.field, caveat.text, caveat.text, of_key=True)
             else:
                 caveat = mistake.caveat()
-                contents.notices.finding(mistake.field, caveat.text, of_key=True)
+                contents.diagnostics.finding(mistake.field, caveat.text, of_key=True)
             scopes.note(obj, caveat)
     for obj in live:
         find_doubts = newer_fields if obj.kind in _LIMITS_AND_RULES or scopes.may_be_edited(obj) else slips
         for caveat in find_doubts(obj.field, obj.group, obj.kind):
             scopes.note(obj, caveat)
-            contents.notices.add(obj.field, caveat.text, f"caveat {caveat.subject}")
+            contents.diagnostics.add(obj.field, caveat.text, f"caveat {caveat.subject}")
     return any(obj.kind != "Node" for obj in manifests)
 
 
@@ -104,7 +104,7 @@ class _Scopes:
 
     def __init__(self, contents: Contents) -> None:
         self._members = contents.derived.members
-        self._notices: Notices = contents.notices
+        self._diagnostics: Diagnostics = contents.diagnostics
 
     @cached_property
     def _gangs(self) -> dict[int, dict[str, None]]:
@@ -133,15 +133,15 @@ class _Scopes:
         is_group = obj.kind in _GROUPS and obj.full_name in self._members
         gangs = [obj.full_name] if is_group else self._gangs.get(obj.number, ())
         if _holds_room(obj):
-            self._notices.caveats[caveat] = None
+            self._diagnostics.caveats[caveat] = None
         elif gangs:
-            self._notices.caveats.update({replace(caveat, gang=gang): None for gang in gangs})
+            self._diagnostics.caveats.update({replace(caveat, gang=gang): None for gang in gangs})
         elif obj.kind in _OF_A_NAMESPACE:
-            self._notices.namespace_caveats[obj.namespace, caveat] = None
+            self._diagnostics.namespace_caveats[obj.namespace, caveat] = None
         else:
-            self._notices.caveats[caveat] = None
+            self._diagnostics.caveats[caveat] = None
             if (obj.group, obj.kind) in ADAPTERS:  # the mistake may be why it has no waiting pods
-                self._notices.unread_work.add(caveat.subject)
+                self._diagnostics.unread_work.add(caveat.subject)
 
 
 def note_configuration(config: Field, group: str, kind: str, index: Index) -> None:
@@ -151,20 +151,20 @@ def note_configuration(config: Field, group: str, kind: str, index: Index) -> No
     """
     if is_in_use(config, index):
         for caveat in newer_fields(config, group, kind):
-            index.notices.caveat(config, replace(caveat, is_about_input=False))
+            index.diagnostics.caveat(config, replace(caveat, is_about_input=False))
     else:
         note_mistakes(config, group, kind, index)
 
 
 def note_mistakes(config: Field, group: str, kind: str, index: Index) -> None:
     """Report the mistakes of a configuration that no scheduler has loaded yet."""
-    notices, releases = index.notices, RunningReleases(index)
+    diagnostics, releases = index.diagnostics, RunningReleases(index)
     for mistake in (*object_mistakes(config, group, kind), *releases.mistakes(config, group, kind)):
         if mistake.is_unknown_key and releases.may_have_newer_keys(group):
-            notices.caveat(mistake.field, replace(newer_field_doubt(mistake), is_about_input=False))
+            diagnostics.caveat(mistake.field, replace(newer_field_doubt(mistake), is_about_input=False))
         else:
-            notices.caveats[Caveat(mistake.subject, mistake.text, effects=EITHER_WAY)] = None
-            notices.finding(mistake.field, mistake.text, of_key=True)
+            diagnostics.caveats[Caveat(mistake.subject, mistake.text, effects=EITHER_WAY)] = None
+            diagnostics.finding(mistake.field, mistake.text, of_key=True)
 
 
 def is_in_use(config: Field, index: Index) -> bool:

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import Caveat, Effect
 from reference.errors import shorten
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.schemas.mistakes import EITHER_WAY, suggestion
 from reference.parsing.document import Field
 
@@ -23,7 +23,7 @@ from reference.parsing.document import Field
 class IgnoredKeys:
     """Reports the keys that ``scheduler`` skips. They concern ``gang``, or every gang if that is empty."""
 
-    notices: Notices
+    diagnostics: Diagnostics
     scheduler: str
     is_in_use: bool
     gang: str = ""
@@ -35,8 +35,8 @@ class IgnoredKeys:
         text = f"{self.scheduler} ignores the unknown {what} {shorten(name)!r}{suggestion(name, valid)}"
         caveat = Caveat(shorten(name), text, self.gang, effects=self.effects)
         if self.is_in_use:
-            self.notices.caveats[replace(caveat, effects=Effect.ASSUMES)] = None
-            self.notices.add(field, text, text, of_key=True)
+            self.diagnostics.caveats[replace(caveat, effects=Effect.ASSUMES)] = None
+            self.diagnostics.add(field, text, text, of_key=True)
         else:
-            self.notices.caveats[caveat] = None
-            self.notices.finding(field, text, of_key=True)
+            self.diagnostics.caveats[caveat] = None
+            self.diagnostics.finding(field, text, of_key=True)

@@ -8,7 +8,7 @@ from typing import Final
 
 from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.schemas.table import table
 from reference.parsing.document import Field
 from reference.parsing.roots import embedded_yaml
@@ -69,14 +69,14 @@ def scheduler_conf(config_map: Field) -> Field | None:
     return None
 
 
-def read_configuration(conf: Field, notices: Notices) -> tuple[VolcanoSettings, list[Caveat]]:
+def read_configuration(conf: Field, diagnostics: Diagnostics) -> tuple[VolcanoSettings, list[Caveat]]:
     """Return the settings, and a caveat for each part of them that is not modelled.
 
     Raises ManifestError for a configuration that Volcano refuses.
     """
     listed = conf.need("actions", "a comma-separated list of actions")
     actions = tuple(name.strip() for name in listed.string().split(","))
-    tiers = tuple(_tier(tier, notices) for tier in conf.list_of("tiers"))
+    tiers = tuple(_tier(tier, diagnostics) for tier in conf.list_of("tiers"))
     arguments = {
         each.need("name", "the name of an action").name(): each.get("arguments")
         for each in reversed(conf.list_of("configurations"))
@@ -100,14 +100,14 @@ def parse_bool(text: str) -> bool | None:
     return _TRUTH.get(text)
 
 
-def _tier(tier: Field, notices: Notices) -> tuple[PluginSettings, ...]:
-    plugins = tuple(_plugin(each, notices) for each in tier.list_of("plugins"))
+def _tier(tier: Field, diagnostics: Diagnostics) -> tuple[PluginSettings, ...]:
+    plugins = tuple(_plugin(each, diagnostics) for each in tier.list_of("plugins"))
     if any(p.name == "drf" and p.hierarchy for p in plugins) and any(p.name == "proportion" for p in plugins):
         raise tier.invalid("Volcano does not allow proportion in the same tier as drf with enableHierarchy")
     return plugins
 
 
-def _plugin(field: Field, notices: Notices) -> PluginSettings:
+def _plugin(field: Field, diagnostics: Diagnostics) -> PluginSettings:
     name = field.need("name", "the name of a plugin").name()
     flags: dict[str, bool] = {}
     for key, value in field.members():
@@ -120,7 +120,7 @@ def _plugin(field: Field, notices: Notices) -> PluginSettings:
         for key, value in given.members():
             text = _argument(key, value.value)
             if text is None:
-                notices.add(value, f"Volcano ignores argument {key} of plugin {name}: unknown name or wrong type")
+                diagnostics.add(value, f"Volcano ignores argument {key} of plugin {name}: unknown name or wrong type")
             else:
                 arguments.append((key, text))
     return PluginSettings(name, tuple(sorted(key for key, on in flags.items() if not on)), hierarchy, tuple(arguments))

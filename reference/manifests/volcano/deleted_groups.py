@@ -51,7 +51,7 @@ def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collect
 
 def _doubt(builder: ClusterBuilder, pod: Pod, why: str, effects: Effect = _EITHER_WAY) -> None:
     text = f"{why}, so its pods may or may not count against their queue"
-    builder.notices.caveat(pod.source, Caveat("deleted PodGroup", text, effects=effects))
+    builder.diagnostics.caveat(pod.source, Caveat("deleted PodGroup", text, effects=effects))
 
 
 def _report(builder: ClusterBuilder, pod: Pod, group: str) -> None:
@@ -60,4 +60,4 @@ def _report(builder: ClusterBuilder, pod: Pod, group: str) -> None:
     if queue := (request.queue if request else None) or next(pod.stated_anywhere({QUEUE_NAME, QUEUE_LABEL}), None):
         builder.unenforced.add(Request.QUEUE, pod, queue, cause)
     else:
-        builder.notices.finding(pod.source, cause)
+        builder.diagnostics.finding(pod.source, cause)

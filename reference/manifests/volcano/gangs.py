@@ -47,7 +47,12 @@ class VolcanoGangs:
     """Adds PodGroups to the cluster."""
 
     def __init__(self, builder: ClusterBuilder, queues: NamedQueues, hypernodes: HyperNodes) -> None:
-        self._builder, self._queues, self._hypernodes, self._notices = builder, queues, hypernodes, builder.notices
+        self._builder, self._queues, self._hypernodes, self._diagnostics = (
+            builder,
+            queues,
+            hypernodes,
+            builder.diagnostics,
+        )
         self.statuses: list[PodGroupStatus] = []
 
     def add(self, group: PodGroup) -> None:
@@ -63,7 +68,7 @@ class VolcanoGangs:
             group.name,
             self._queues.resolve(group.queue),
             (),
-            topology=self._hypernodes.constraint(group.topology, self._notices),
+            topology=self._hypernodes.constraint(group.topology, self._diagnostics),
             composites=tuple(composites),
             priority=group.priority,
             min_resources=group.min_resources,
@@ -104,7 +109,7 @@ class VolcanoGangs:
                 found = [replace(part, least=max(part.size - spare, 0)) for part in found]
                 if len(roles) > 1 and any(pod.is_waiting for pod in own):
                     text = f"the pods of {role} differ, so only the policy volcano enforces all of its minTaskMember"
-                    self._notices.caveat(group.place, Caveat("role minimum", text, group.name, effects=Effect.NONE))
+                    self._diagnostics.caveat(group.place, Caveat("role minimum", text, group.name, effects=Effect.NONE))
             if (policy := group.partitions.get(role)) and hold is None:
                 _check_partitions(policy, own)
                 found = self._sliced(policy, _PARTITIONS, found, composites, group)
@@ -134,14 +139,14 @@ class VolcanoGangs:
             return
         text = f"of a subGroupPolicy without matchLabelKeys, Volcano forms {formed}"
         effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE
-        self._notices.caveat(policy, Caveat("spec.subGroupPolicy", text, group.name, effects=effects))
+        self._diagnostics.caveat(policy, Caveat("spec.subGroupPolicy", text, group.name, effects=effects))
 
     def _note_namespace_queue(self, gang: str, group: PodGroup) -> None:
         namespace = self._builder.index.find(CORE, "Namespace", group.source.namespace)
         queue = namespace.annotations().raw.get(QUEUE_NAME, DEFAULT) if namespace else DEFAULT
         if group.queue == DEFAULT != queue and not group.phase:
             text = f"its namespace names queue {queue}, which applies only with the optional /podgroups/mutate webhook"
-            self._notices.caveat(group.place, Caveat(QUEUE_NAME, text, gang))
+            self._diagnostics.caveat(group.place, Caveat(QUEUE_NAME, text, gang))
 
     def _sliced(
         self, policy: Field, keys: tuple[str, ...], parts: list[Part], composites: list[CompositeGroup], group: PodGroup
@@ -154,12 +159,12 @@ class VolcanoGangs:
             return parts
         if len(parts) > 1 or pods % size:
             text = f"{subject} is not applied: its pods differ, or their number is not a multiple of {keys[1]}"
-            self._notices.caveat(policy, Caveat(subject, text, group.name))
+            self._diagnostics.caveat(policy, Caveat(subject, text, group.name))
             return parts
         if pods <= 1:
             return parts
-        near = self._hypernodes.constraint(policy.get("networkTopology"), self._notices)
-        slices, composite = slice_part(parts[0], Slices(size, max(fewest, 1), near), self._notices, policy)
+        near = self._hypernodes.constraint(policy.get("networkTopology"), self._diagnostics)
+        slices, composite = slice_part(parts[0], Slices(size, max(fewest, 1), near), self._diagnostics, policy)
         composites.append(composite)
         return slices
 

@@ -18,8 +18,8 @@ from reference.cluster.settings.volcano import TIER_LABEL
 from reference.cluster.topology import Topology, TopologyConstraint
 from reference.manifests.core.constraints import read_requirement
 from reference.manifests.core.objects import Object, by_name, whole_number
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.field_caveats import object_caveats
-from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
 _MAX_PATTERN: Final = 200
@@ -45,7 +45,7 @@ class HyperNodes:
         levels = tuple(f"{TIER_LABEL}{tier}" for tier in reversed(self.tiers))
         return (Topology("hypernodes", levels),) if levels else ()
 
-    def constraint(self, field: Field | None, notices: Notices) -> tuple[TopologyConstraint, ...]:
+    def constraint(self, field: Field | None, diagnostics: Diagnostics) -> tuple[TopologyConstraint, ...]:
         """Read a ``networkTopology``."""
         if field is None:
             return ()
@@ -55,14 +55,14 @@ class HyperNodes:
         required = mode is None or mode.string() == "hard"
         if not self.is_enforced:
             text = "Volcano ignores networkTopology: the network-topology-aware plugin is not configured"
-            notices.add(field, text, text)
+            diagnostics.add(field, text, text)
             return ()
         if not self.tiers:
             text = "networkTopology is not applied: the input has no HyperNodes"
-            notices.caveat(field, Caveat("networkTopology", text, is_about_input=True))
+            diagnostics.caveat(field, Caveat("networkTopology", text, is_about_input=True))
             return ()
         if tier is None and name is None:
-            return self._without_tier(mode or field, required, notices)
+            return self._without_tier(mode or field, required, diagnostics)
         if tier is not None and name is not None:
             raise name.invalid("set only one of highestTierAllowed and highestTierName")
         highest = 0 if tier is None else whole_number(tier, 0)
@@ -80,15 +80,15 @@ class HyperNodes:
             raise (tier or field).invalid(f"no HyperNode has tier {highest} or lower; the lowest is {self.tiers[0]}")
         return (TopologyConstraint((f"{TIER_LABEL}{below[-1]}",), required),)
 
-    def _without_tier(self, place: Field, required: bool, notices: Notices) -> tuple[TopologyConstraint, ...]:
+    def _without_tier(self, place: Field, required: bool, diagnostics: Diagnostics) -> tuple[TopologyConstraint, ...]:
         """Volcano ignores the hard mode without a tier. The soft mode prefers the lowest tier."""
         if required:
-            notices.add(place, "Volcano ignores a hard networkTopology without highestTierAllowed", "no tier")
+            diagnostics.add(place, "Volcano ignores a hard networkTopology without highestTierAllowed", "no tier")
             return ()
         return (TopologyConstraint((f"{TIER_LABEL}{self.tiers[0]}",), False),)
 
 
-def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notices: Notices) -> HyperNodes:
+def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], diagnostics: Diagnostics) -> HyperNodes:
     """Read the HyperNodes above ``nodes``. Raise ManifestError if they do not form a tree."""
     named = by_name(objects, namespaced=False)
     tiers = {name: whole_number(each.spec.need("tier", "a number"), 0) for name, each in named.items()}
@@ -96,7 +96,7 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
     tier_names: dict[str, int] = {}
     for name, each in sorted(named.items()):
         for caveat in object_caveats(each):
-            notices.caveat(each.field, caveat)
+            diagnostics.caveat(each.field, caveat)
         label = each.spec.get("tierName")
         if label is not None and tier_names.setdefault(label.name(), tiers[name]) != tiers[name]:
             raise label.invalid(
@@ -106,7 +106,7 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
             kind = member.need("type", "Node or HyperNode").string()
             if kind not in ("Node", "HyperNode"):
                 raise member.need("type", "a kind").error("Node or HyperNode")
-            for inner in _selected(member, nodes if kind == "Node" else named, kind, notices):
+            for inner in _selected(member, nodes if kind == "Node" else named, kind, diagnostics):
                 key = (kind == "Node", inner)
                 if kind == "HyperNode" and tiers[inner] >= tiers[name]:
                     raise member.invalid(
@@ -127,14 +127,14 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
     return HyperNodes(levels, tier_names, labels)
 
 
-def _selected(member: Field, among: Mapping[str, Node | Object], kind: str, notices: Notices) -> list[str]:
+def _selected(member: Field, among: Mapping[str, Node | Object], kind: str, diagnostics: Diagnostics) -> list[str]:
     """Return the names that a member's selector matches."""
     selector = member.need("selector", "a selector")
     exact, pattern, label = (selector.get(key) for key in ("exactMatch", "regexMatch", "labelMatch"))
     if exact is not None:
         name = exact.need("name", "a name")
         if name.name() not in among:
-            notices.add(name, f"skipping the member {kind} {name.value!r}, which is not in the input", kind)
+            diagnostics.add(name, f"skipping the member {kind} {name.value!r}, which is not in the input", kind)
             return []
         return [name.name()]
     if pattern is not None:

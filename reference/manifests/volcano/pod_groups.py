@@ -119,7 +119,7 @@ def _note_separate_jobs(groups: Sequence[PodGroup], builder: ClusterBuilder) -> 
         if len(names) > 1:
             for name in names:
                 caveat = Caveat.of(CaveatCode.SEPARATE_JOBS, text, name, effects=Effect.FREES_ROOM)
-                builder.notices.caveats[caveat] = None
+                builder.diagnostics.caveats[caveat] = None
 
 
 def _named_group(pod: Pod) -> str | None:
@@ -242,7 +242,7 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
                 f"this {workload.source.kind} creates no PodGroup: Volcano makes one for each owner of its pods, "
                 "and these are modelled as one"
             )
-            builder.notices.caveat(group.place, Caveat("PodGroup", text, name, effects=Effect.NONE))
+            builder.diagnostics.caveat(group.place, Caveat("PodGroup", text, name, effects=Effect.NONE))
         group.priority = builder.priorities.value(first.spec)
         group.min_resources = _least_request(pods, builder) * group.minimum
         group.topology = _annotated_topology(first, builder.release)

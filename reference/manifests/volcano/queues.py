@@ -12,8 +12,8 @@ from reference.manifests.assembly.queue_tree import Declared, NamedQueues, assum
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, by_name, is_stored
 from reference.manifests.core.priorities import number
+from reference.manifests.diagnostics import UNENFORCED_MAXIMUM, Diagnostics
 from reference.manifests.field_caveats import object_caveats
-from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 from reference.parsing.roots import value_field
@@ -23,7 +23,7 @@ _LARGEST_WEIGHT: Final = 2**31 - 1
 NAMESPACE_WEIGHT: Final = "volcano.sh/namespace.weight"
 
 
-def namespace_weight(quota: Field, notices: Notices) -> int | None:
+def namespace_weight(quota: Field, diagnostics: Diagnostics) -> int | None:
     """Return the weight that a ResourceQuota gives its namespace, if any. An invalid weight counts as 1."""
     spec = quota.get("spec")
     hard = spec.get("hard") if spec else None
@@ -33,7 +33,7 @@ def namespace_weight(quota: Field, notices: Notices) -> int | None:
     text = str(weight.value)
     if text.isdecimal() and len(text) <= len(str(_LARGEST_WEIGHT)) and 1 <= int(text) <= _LARGEST_WEIGHT:
         return int(text)
-    notices.add(weight, f"the namespace weight must be a whole number from 1 to {_LARGEST_WEIGHT}: using 1")
+    diagnostics.add(weight, f"the namespace weight must be a whole number from 1 to {_LARGEST_WEIGHT}: using 1")
     return 1
 
 
@@ -41,7 +41,7 @@ def read_queues(
     objects: Iterable[Object],
     named: Mapping[str, Field],
     settings: VolcanoSettings,
-    notices: Notices,
+    diagnostics: Diagnostics,
     in_use: Set[str] = frozenset(),
 ) -> NamedQueues:
     """Return the tree. ``default`` always exists.
@@ -49,13 +49,13 @@ def read_queues(
     ``named`` are the queues that gangs name. If the input has no Queue at all, they are assumed to have no limits.
     Without hierarchical capacity Volcano ignores parents, so the tree is flat if a parent is ``in_use``.
     """
-    declared = {name: _declared(each, notices) for name, each in by_name(objects, namespaced=False).items()}
+    declared = {name: _declared(each, diagnostics) for name, each in by_name(objects, namespaced=False).items()}
     parents = {ROOT, *(each.parent for each in declared.values())}
     capacity = settings.plugin("capacity")
     if in_use & (parents - {ROOT}) and not (capacity and capacity.hierarchy):
         declared, parents = {name: replace(each, parent=None) for name, each in declared.items()}, {ROOT}
     for name, each in declared.items():
-        each.settings = replace(each.settings, maximum=_enforced(each, name in parents, settings, notices))
+        each.settings = replace(each.settings, maximum=_enforced(each, name in parents, settings, diagnostics))
     for each in declared.values():
         if (above := declared.get(each.parent or ROOT)) and above is not each and above.settings.maximum:
             each.settings = replace(each.settings, reserved=each.settings.guaranteed)
@@ -64,9 +64,9 @@ def read_queues(
     if not declared:
         for name, gang in named.items():
             if name not in (ROOT, DEFAULT):
-                declared[name] = assumed_queue(name, gang, notices)
+                declared[name] = assumed_queue(name, gang, diagnostics)
     declared.setdefault(DEFAULT, Declared(DEFAULT, Queue(DEFAULT), None, anywhere))
-    return plant(declared, root, notices)
+    return plant(declared, root, diagnostics)
 
 
 def limited_parent(objects: Sequence[Object]) -> Object | None:
@@ -96,7 +96,7 @@ def limiting_plugins(settings: VolcanoSettings) -> list[PluginSettings]:
     return [plugin for plugin in plugins if plugin and "enabledAllocatable" not in plugin.disabled]
 
 
-def _enforced(queue: Declared, is_parent: bool, settings: VolcanoSettings, notices: Notices) -> Resources:
+def _enforced(queue: Declared, is_parent: bool, settings: VolcanoSettings, diagnostics: Diagnostics) -> Resources:
     """Return the part of a capability that limits allocation, and report the rest."""
     stated = queue.settings.maximum
     plugins = limiting_plugins(settings)
@@ -112,14 +112,14 @@ def _enforced(queue: Declared, is_parent: bool, settings: VolcanoSettings, notic
         text = f"Volcano ignores {part}the capability of queue {queue.name}: {why}"
         # A live cluster's root queue has a capability that Volcano itself wrote.
         if queue.name != ROOT or not is_stored(queue.source):
-            notices.caveat(queue.source, Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
+            diagnostics.caveat(queue.source, Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
     return kept
 
 
-def _declared(each: Object, notices: Notices) -> Declared:
+def _declared(each: Object, diagnostics: Diagnostics) -> Declared:
     spec = each.spec
     for caveat in object_caveats(each):
-        notices.caveat(each.field, caveat)
+        diagnostics.caveat(each.field, caveat)
     guarantee = spec.get("guarantee")
     guaranteed = kubernetes_resources(guarantee.get("resource") if guarantee else None)
     parent = spec.get("parent")

@@ -55,17 +55,17 @@ def _configurations(collection: Contents) -> list[Field]:
 
 
 def _settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> VolcanoSettings:
-    notices = builder.notices
+    diagnostics = builder.diagnostics
     found = _configurations(builder.collection)
     if not found:
         return _assumed_settings(builder, groups)
-    settings, caveats = read_configuration(found[0], notices)
+    settings, caveats = read_configuration(found[0], diagnostics)
     note_unknown_keys(found[0], builder.index)
     if any(each.value != found[0].value for each in found):
         text = f"the input has several Volcano configurations; the one at {found[0].location} is used"
         caveats.append(Caveat(_CONF, text, effects=Effect.ASSUMES))
     for caveat in caveats:
-        notices.caveat(found[0], caveat)
+        diagnostics.caveat(found[0], caveat)
     return settings
 
 
@@ -81,7 +81,7 @@ def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> Vo
     if builder.setup.topologies and any(each.topology or each.partitions or each.sub_groups for each in groups):
         second = (*second, PluginSettings("network-topology-aware"))
         text += ", plus network-topology-aware because jobs use HyperNodes"
-    builder.notices.caveats[Caveat(_CONF, text, effects=Effect.ASSUMES)] = None
+    builder.diagnostics.caveats[Caveat(_CONF, text, effects=Effect.ASSUMES)] = None
     return VolcanoSettings(tiers=(first, second))
 
 
@@ -106,13 +106,13 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     from reference.manifests.volcano.pod_groups import pod_groups
     from reference.manifests.volcano.queues import queue_status, read_queues
 
-    index, notices = builder.index, builder.notices
-    network = read_hypernodes(index.of(TOPOLOGY_GROUP, "HyperNode"), builder.nodes, notices)
+    index, diagnostics = builder.index, builder.diagnostics
+    network = read_hypernodes(index.of(TOPOLOGY_GROUP, "HyperNode"), builder.nodes, diagnostics)
     builder.nodes = {name: network.labelled(node) for name, node in builder.nodes.items()}
     builder.setup.topologies = network.topology()
     for node in index.of(CORE, "Node"):
         if key := next((key for key in node.annotations() if key.startswith("volcano.sh/oversubscription-")), None):
-            notices.caveat(
+            diagnostics.caveat(
                 node.field,
                 Caveat(key, f"the node annotation {key} is not modelled: it adds no capacity", effects=Effect.ASSUMES),
             )
@@ -123,7 +123,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     objects = index.of(GROUP, "Queue")
     # Only the webhook for Volcano Jobs refuses a parent queue, and only in a new Job.
     in_use = {each.queue for each in groups if getattr(each.source, "group", "") != "batch.volcano.sh"}
-    queues = read_queues(objects, {each.queue: each.place for each in groups}, settings, notices, in_use)
+    queues = read_queues(objects, {each.queue: each.place for each in groups}, settings, diagnostics, in_use)
     builder.setup.ties_by_name = True
     builder.setup.queues = queues.tree
     gangs = VolcanoGangs(builder, queues, network)

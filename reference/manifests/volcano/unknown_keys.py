@@ -61,7 +61,7 @@ KNOWN_ARGUMENTS: Final = frozenset[str]().union(*_OF_PLUGINS.values(), *_OF_ACTI
 
 def note_unknown_keys(conf: Field, index: Index) -> None:
     """Report the unknown keys of a configuration, and the unknown arguments of its modelled plugins and actions."""
-    ignored = IgnoredKeys(notices=index.notices, scheduler="Volcano", is_in_use=is_in_use(conf, index))
+    ignored = IgnoredKeys(diagnostics=index.diagnostics, scheduler="Volcano", is_in_use=is_in_use(conf, index))
     if ignored.is_in_use:
         for mistake in object_mistakes(conf, *_SCHEMA):
             if mistake.is_unknown_key:

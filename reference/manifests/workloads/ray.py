@@ -129,7 +129,7 @@ def _refused_suspension(job: Object, index: Index) -> Reason | None:
     else:
         return None
     text = f"KubeRay refuses to suspend RayJob {job.full_name} {why}, and neither creates nor deletes its pods"
-    index.notices.caveat(job.field, Caveat("spec.suspend", text, effects=Effect.NONE))
+    index.diagnostics.caveat(job.field, Caveat("spec.suspend", text, effects=Effect.NONE))
     return Reason(text, ReasonCode.REJECTED)
 
 

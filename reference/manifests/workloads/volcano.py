@@ -57,7 +57,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     pod_sets = unique(((task, _task(obj, task, i)) for i, task in enumerate(tasks)), "task")
     for task in tasks:
         if task.get("replicas") is None and not is_stored(obj.field):
-            index.notices.add(task, "a task without replicas has no pods")
+            index.diagnostics.add(task, "a task without replicas has no pods")
     minimum = _min_available(spec, pod_sets)
     resources = min_resources(pod_sets, minimum, index, stated_requests)
     # The controller passes schedulerName on to the pods, and kube-scheduler binds them one by one.

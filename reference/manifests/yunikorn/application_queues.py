@@ -34,7 +34,7 @@ class ApplicationQueues:
     def __init__(self, queues: PlacementManager, index: Index) -> None:
         self._queues = queues
         self._index = index
-        self._notices = index.notices
+        self._diagnostics = index.diagnostics
         self._namespaces: dict[str, Namespace] = {}
 
     def queue_of(self, name: str, pods: list[Pod], user: User) -> str | Reason:
@@ -45,7 +45,7 @@ class ApplicationQueues:
         asked = label.string() if label else ""
         for other in filter(None, map(queue_label, pods)):
             if other.value != asked:
-                self._notices.add(other, "ignoring this queue: the application's first pod decides", "other queue")
+                self._diagnostics.add(other, "ignoring this queue: the application's first pod decides", "other queue")
         if first.namespace not in self._namespaces:
             self._namespaces[first.namespace] = read_namespace(first.namespace, self._index)
         namespace = self._namespaces[first.namespace]
@@ -58,13 +58,13 @@ class ApplicationQueues:
                 f"the submitter of {name} is unknown: ACLs are not checked, and rules and limits are those of user "
                 f"{NOBODY.name}; set the label {USER_LABEL} to check another user"
             )
-            self._notices.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
+            self._diagnostics.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
         if label and not f".{queue}".endswith(f".{asked.lower()}"):
             text = f"application {name} asks for queue {asked}, but the placement rules put it in {queue}"
-            self._notices.add(label, text, "placed elsewhere")
+            self._diagnostics.add(label, text, "placed elsewhere")
         if queue in self._queues.dynamic and not namespace.is_known and is_stored(first.source):
             text = "Namespace objects are missing from the input: their quota annotations would limit dynamic queues"
-            self._notices.caveat(first.source, Caveat("Namespace", text, effects=Effect.ASSUMES))
+            self._diagnostics.caveat(first.source, Caveat("Namespace", text, effects=Effect.ASSUMES))
         return queue
 
     def _rejected(self, name: str, pods: list[Pod], user: User, reason: Reason, label: Field | None) -> str | Reason:
@@ -73,15 +73,15 @@ class ApplicationQueues:
         depends_on_user = user == NOBODY and self._queues.rules_read_user()
         if depends_on_user and first.is_template:
             text = f"its queue depends on who submits it: set the label {USER_LABEL} on its pods"
-            self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}", effects=Effect.ASSUMES))
+            self._diagnostics.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}", effects=Effect.ASSUMES))
             return Reason(text, ReasonCode.UNSUPPORTED)
         if any(pod.is_bound for pod in pods):
             recovery = self._queues.recovery_queue()
-            self._notices.finding(label or first.source, f"application {name} is counted in {recovery}: {reason}")
+            self._diagnostics.finding(label or first.source, f"application {name} is counted in {recovery}: {reason}")
             return recovery
         if depends_on_user and not is_stored(first.source):
             text = f"{name} is placed as user {NOBODY.name}: set the label {USER_LABEL} to check its real submitter"
-            self._notices.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
+            self._diagnostics.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
         return reason
 
     def note_namespace_quota(self, gang: Application, pod: Pod) -> None:
@@ -92,4 +92,4 @@ class ApplicationQueues:
                 f"queue {gang.queue} may still have an older maximum: YuniKorn reads the quota annotation of "
                 f"namespace {namespace.name} only for a new application"
             )
-            self._notices.caveats[Caveat("namespace.quota", text, gang.name, effects=Effect.STALE)] = None
+            self._diagnostics.caveats[Caveat("namespace.quota", text, gang.name, effects=Effect.STALE)] = None

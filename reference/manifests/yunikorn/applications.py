@@ -115,9 +115,9 @@ class ApplicationReader:
     def _user_of(self, pod: Pod) -> User:
         label = pod.labels.get(USER_LABEL)
         if label and USER_INFO not in pod.annotations and self._builder.release in YUNIKORN_IGNORES_USER_LABEL:
-            self._builder.notices.add(label, f"this release of YuniKorn ignores the label {USER_LABEL}", USER_LABEL)
+            self._builder.diagnostics.add(label, f"this release of YuniKorn ignores the label {USER_LABEL}", USER_LABEL)
             return NOBODY
-        return user_of(pod, self._builder.notices)
+        return user_of(pod, self._builder.diagnostics)
 
     def _without_leftovers(self, header: Application, pods: list[Pod]) -> list[Pod]:
         """Charge the placeholders that no pod replaces and no timer removes as plain load. Return the other pods."""

@@ -14,7 +14,7 @@ from reference.cluster.node import Node
 from reference.cluster.queue import Queue, QueueTree, SortPolicy
 from reference.cluster.resources import Resources
 from reference.cluster.settings.yunikorn import QueueProperties
-from reference.manifests.notices import Notices, PlaceOf
+from reference.manifests.diagnostics import Diagnostics, PlaceOf
 from reference.manifests.quantity import INT64_MAX, is_gpu
 from reference.manifests.yunikorn.queue_parts import (
     count_of,
@@ -120,9 +120,11 @@ def _flat(each: Field | None) -> Iterator[Field]:
         raise each.error("an object, or a list of objects")
 
 
-def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueConfig | None = None) -> QueueConfig:
+def read_dump_queues(
+    dump: Dump, diagnostics: Diagnostics | None = None, given: QueueConfig | None = None
+) -> QueueConfig:
     """Read queues and settings. A ``given`` queues.yaml supplies what the responses lack. Raises ManifestError."""
-    notices = notices or Notices()
+    diagnostics = diagnostics or Diagnostics()
     if not dump.queues:
         raise dump.source.invalid("YuniKorn's queues are missing: add /ws/v1/partition/default/queues or queues.yaml")
     first, *others = dump.queues
@@ -132,12 +134,12 @@ def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueCon
     limits = {queue.name: queue.limits for queue in given.tree} if given else {}
     if dump.config:
         for partition in dump.config.list_of("Partitions")[:1]:
-            limits = dict(_limits(partition, "", notices))
+            limits = dict(_limits(partition, "", diagnostics))
     if not given and not dump.config:
         text = "user limits and partition settings are not in these responses: add queues.yaml or /ws/v1/fullstatedump"
-        notices.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
+        diagnostics.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
     properties: dict[str, QueueProperties] = {}
-    root = _queue(first, "", notices, limits, properties)
+    root = _queue(first, "", diagnostics, limits, properties)
     if root.name != ROOT:
         raise first.need("queuename", "a name").error(f"{ROOT!r}: the dump must have the whole queue tree")
     config = replace(given, tree=QueueTree(root)) if given else QueueConfig(QueueTree(root))
@@ -151,11 +153,11 @@ def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueCon
         preemption = partition.optional("preemptionEnabled", Field.boolean, settings.preemption)
         settings = replace(settings, preemption=preemption, resource_weights=weights)
         if partition.optional("quotaPreemptionEnabled", Field.boolean, False):
-            notices.caveat(partition, QUOTA_PREEMPTION)
+            diagnostics.caveat(partition, QUOTA_PREEMPTION)
     return replace(config, node_sort_policy=order, settings=settings)
 
 
-def _limits(parent: Field, prefix: str, notices: Notices) -> Iterator[tuple[str, tuple[Limit, ...]]]:
+def _limits(parent: Field, prefix: str, diagnostics: Diagnostics) -> Iterator[tuple[str, tuple[Limit, ...]]]:
     """Yield the limits of each queue in a state dump's copy of the configuration, which has Go's field names."""
     if prefix.count(".") >= MAX_DEPTH:
         return
@@ -164,16 +166,16 @@ def _limits(parent: Field, prefix: str, notices: Notices) -> Iterator[tuple[str,
         limits = []
         for each in queue.list_of("Limits"):
             users, groups = (tuple(one.string() for one in each.list_of(key)) for key in ("Users", "Groups"))
-            resources = queue_resources(each.get("MaxResources"), notices)
+            resources = queue_resources(each.get("MaxResources"), diagnostics)
             limits.append(Limit(users, groups, resources, count_of(each.get("MaxApplications"))))
         yield name, tuple(limits)
-        yield from _limits(queue, f"{name}.", notices)
+        yield from _limits(queue, f"{name}.", diagnostics)
 
 
 def _queue(
     each: Field,
     above: str,
-    notices: Notices,
+    diagnostics: Diagnostics,
     limits: dict[str, tuple[Limit, ...]],
     properties: dict[str, QueueProperties],
 ) -> Queue:
@@ -183,11 +185,11 @@ def _queue(
     text = name.name()
     if above and (not text.startswith(above + ".") or "." in text[len(above) + 1 :]):
         raise name.error(f"a name below {above!r}")
-    notices.place(PlaceOf.QUEUE, text, each)
-    stated = read_properties(each.get("properties"), notices)  # inherited ones included
-    note_unknown_properties(each, notices, is_in_use=True)
+    diagnostics.place(PlaceOf.QUEUE, text, each)
+    stated = read_properties(each.get("properties"), diagnostics)  # inherited ones included
+    note_unknown_properties(each, diagnostics, is_in_use=True)
     properties[text] = queue_properties(stated)
-    children = tuple(_queue(child, text, notices, limits, properties) for child in each.list_of("children"))
+    children = tuple(_queue(child, text, diagnostics, limits, properties) for child in each.list_of("children"))
     policy = each.get("sortingPolicy")
     known = {policy.value: policy for policy in SortPolicy}
     most = each.optional("maxRunningApps", lambda f: f.integer(0, INT64_MAX), 0)

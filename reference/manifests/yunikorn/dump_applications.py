@@ -47,7 +47,7 @@ class DumpReader:
     """Adds a dump's applications to a builder."""
 
     def __init__(self, builder: ClusterBuilder, queues: PlacementManager) -> None:
-        self._builder, self._notices, self._queues = builder, builder.notices, queues
+        self._builder, self._diagnostics, self._queues = builder, builder.diagnostics, queues
         self._leaves = {queue.name for queue in queues.tree().leaves()}
         self.undersized: list[UndersizedGroup] = []
         self.required_nodes: dict[str, str] = {}
@@ -70,7 +70,7 @@ class DumpReader:
         queue, hold = each.need("queueName", "the application's queue").name().lower(), None
         if queue not in self._leaves:
             hold = Reason(f"queue {queue} is not a leaf queue of the dump", ReasonCode.MISSING_QUEUE, queue=queue)
-            self._notices.finding(each, f"application {name}: {hold}")
+            self._diagnostics.finding(each, f"application {name}: {hold}")
             queue = self._queues.recovery_queue()
         login = each.optional("user", Field.string, "") or NOBODY.name
         user = User(login, tuple(group.string() for group in each.list_of("groups")) or (login,))
@@ -81,7 +81,7 @@ class DumpReader:
             node, pod = allocation.need("nodeId", "the node of an allocation"), self._pod(allocation, header)
             if node.name() not in self._builder.nodes:
                 text = f"{pod.name} is allocated on node {node.name()}, which is not in the input: it is not counted"
-                self._notices.finding(node, text, "unknown node")
+                self._diagnostics.finding(node, text, "unknown node")
                 continue
             leaving = state in ("Failing", "Resuming") or allocation.optional("preempted", Field.boolean, False)
             pod = self._builder.bound.running[pod.name] = replace(pod, node=node.name(), is_terminating=leaving)
@@ -192,7 +192,7 @@ class DumpReader:
 
     def _record(self, each: Field, number: int, status: GangStatus, left: Application | None) -> None:
         if left is not None:
-            self._notices.caveat(each, _INCOMPLETE)
+            self._diagnostics.caveat(each, _INCOMPLETE)
         log = [entry for request in each.list_of("requests") for entry in request.list_of("allocationLog")]
         if newest := max(log, key=lambda entry: _time(entry, "lastOccurrence"), default=None):
             status = replace(status, message=newest.optional("message", Field.string, ""))

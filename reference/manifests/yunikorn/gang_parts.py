@@ -22,7 +22,7 @@ class GangParts:
     """``undersized`` collects the task groups whose placeholders are too small for their pods."""
 
     def __init__(self, builder: ClusterBuilder) -> None:
-        self._builder, self._notices = builder, builder.notices
+        self._builder, self._diagnostics = builder, builder.diagnostics
         self._narrower: dict[tuple[Constraints, Constraints], bool] = {}
         self.undersized: list[UndersizedGroup] = []
 
@@ -121,12 +121,12 @@ class GangParts:
             shape = self._builder.shapes.of(pod)
             if not assumed.request.fits_in(shape.request):
                 text = f"pods of {group} request less than their task group: the difference is not counted as free"
-                self._notices.caveats[Caveat("minResource", text, gang, effects=Effect.NONE)] = None
+                self._diagnostics.caveats[Caveat("minResource", text, gang, effects=Effect.NONE)] = None
             if _adds_rules(shape, assumed) or self._is_narrower(shape.constraints, assumed.constraints):
                 is_checked = applied and not self._is_narrower(shape.constraints, applied.constraints)
                 effect = "real placeholders may take other nodes" if is_checked else "these are not checked"
                 text = f"pods of {group} have placement constraints that their task group lacks: {effect}"
-                self._notices.caveat(pod.source, Caveat(TASK_GROUPS, text, gang))
+                self._diagnostics.caveat(pod.source, Caveat(TASK_GROUPS, text, gang))
 
     def _is_narrower(self, own: Constraints, assumed: Constraints) -> bool:
         if (own, assumed) not in self._narrower:

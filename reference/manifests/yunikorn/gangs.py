@@ -58,7 +58,7 @@ class GangReader:
 
     def __init__(self, builder: ClusterBuilder, origins: Origins, queues: ApplicationQueues) -> None:
         self._builder = builder
-        self._notices = builder.notices
+        self._diagnostics = builder.diagnostics
         self._origins = origins
         self._queues = queues
         self.parts = GangParts(builder)
@@ -70,7 +70,7 @@ class GangReader:
     def add(self, header: Application, origin: Pod, pods: list[Pod]) -> None:
         """Add a gang, whether it still reserves room, runs or has finished. ``pods`` are oldest first."""
         policy = next(filter(None, (pod.annotations.first(POLICY) for pod in (origin, *pods))), None)
-        style, timeout = read_policy(policy, self._notices)
+        style, timeout = read_policy(policy, self._diagnostics)
         self._note_unknown_keys(header.name, origin, policy)
 
         active = [pod for pod in pods if pod.is_active]
@@ -95,7 +95,7 @@ class GangReader:
             parts = self._task_group_parts(header.name, origin, active, undeleted_real, started=started)
             if runs:
                 declared = sum(group.min_member for group in groups)
-                minimum = minimum_after_losses(header.name, pods, declared, self._notices)
+                minimum = minimum_after_losses(header.name, pods, declared, self._diagnostics)
         else:  # an operator will add the task groups, so we derive them from the workload
             parts, _ = workload_parts(pods, self._builder.shapes)
 
@@ -105,11 +105,13 @@ class GangReader:
         self._record_placeholders(status, origin, active)
         if age and age >= timeout and status.minimum > 1 and status.name not in self.without_placeholders:
             text = f"{header.name} is {age} s older than the scheduler, so it times out with its first placeholder"
-            self._notices.caveats[Caveat("scheduler restart", text, header.name)] = None
+            self._diagnostics.caveats[Caveat("scheduler restart", text, header.name)] = None
 
     def _note_unknown_keys(self, gang: str, origin: Pod, policy: Field | None) -> None:
         written_in = origin.workload.source.field if origin.workload and origin.is_template else origin.source
-        ignored = IgnoredKeys(notices=self._notices, scheduler="YuniKorn", is_in_use=is_dumped(written_in), gang=gang)
+        ignored = IgnoredKeys(
+            diagnostics=self._diagnostics, scheduler="YuniKorn", is_in_use=is_dumped(written_in), gang=gang
+        )
         if self._origins.task_groups(origin):
             note_unknown_members(origin.annotations[TASK_GROUPS], ignored)
         if policy is not None:
@@ -137,18 +139,18 @@ class GangReader:
         if text:
             replaces_none = not started and pod_count(strays) == pod_count(undeleted_real)
             subject = CaveatCode.ONLY_PLACEHOLDERS.value if replaces_none else "unused placeholders"
-            self._notices.caveats[Caveat(subject, text, gang, effects=Effect.FREES_ROOM)] = None
+            self._diagnostics.caveats[Caveat(subject, text, gang, effects=Effect.FREES_ROOM)] = None
         return parts + split_by_shape("(no task group)", strays, 0, self._builder.shapes)
 
     def _report_strays(self, gang: str, strays: list[Pod], undeleted_real: list[Pod]) -> None:
         """Report the waiting pods that name no task group of the gang, and so can replace no placeholder."""
         if pod_count(strays) > 1 and not any(task_group_name(pod) for pod in undeleted_real):
             text = f"no pod of {gang} has the annotation task-group-name, so none can replace a placeholder"
-            self._notices.finding(strays[0].source, text)
-            self._notices.caveats[Caveat("task-group-name", text, gang)] = None
+            self._diagnostics.finding(strays[0].source, text)
+            self._diagnostics.caveats[Caveat("task-group-name", text, gang)] = None
         for pod in filter(task_group_name, strays):
             text = f"{gang} does not define the task group {task_group_name(pod)!r}: it has no placeholders"
-            self._notices.finding(pod.source, text)
+            self._diagnostics.finding(pod.source, text)
 
     def _record_placeholders(self, status: GangStatus, origin: Pod, active: list[Pod]) -> None:
         """Record whether a gang has yet to get its placeholders, will never get them, or has some that wait."""

@@ -12,13 +12,13 @@ from reference.cluster import (
 )
 from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.core.pods import Pod, PodState
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.yunikorn.labels import (
     is_placeholder,
 )
 
 
-def minimum_after_losses(gang: str, pods: list[Pod], declared: int, notices: Notices) -> int | None:
+def minimum_after_losses(gang: str, pods: list[Pod], declared: int, diagnostics: Diagnostics) -> int | None:
     """Return how many pods must run in a gang whose task groups have ``declared`` so many, if it has lost some.
 
     Return None if it has lost none. While a pod waits or a placeholder stays, the loss is only a caveat, and the result
@@ -31,7 +31,7 @@ def minimum_after_losses(gang: str, pods: list[Pod], declared: int, notices: Not
         return declared - sum(pod.state is PodState.SUCCEEDED for pod in members)
     if not any(pod.is_template for pod in members):  # with a template, its controller still creates pods
         text = f"{gang} has only {len(members)} of its {declared} pods, and the others may never be created"
-        notices.caveats[Caveat("lost pods", text, gang, effects=Effect.BLOCKS | Effect.EVICTS)] = None
+        diagnostics.caveats[Caveat("lost pods", text, gang, effects=Effect.BLOCKS | Effect.EVICTS)] = None
         for pod in members:
             pod.mark_failing_peer()
     return None

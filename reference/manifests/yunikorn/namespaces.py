@@ -41,7 +41,7 @@ def read_namespace(name: str, index: Index) -> Namespace:
             found = _resources(annotations, key)
         except ManifestError as error:
             text = f"YuniKorn ignores the {key} of {name}: {error.cause}"
-            index.notices.finding(annotations.first(DOMAIN + key) or obj.field, text)
+            index.diagnostics.finding(annotations.first(DOMAIN + key) or obj.field, text)
             found = NOTHING
         amounts.append(NOTHING if found.is_zero() else found)
     count = annotations.raw.get(DOMAIN + "namespace.maxApps", "")

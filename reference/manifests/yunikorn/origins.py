@@ -61,7 +61,7 @@ class Origins:
         for other in defining:
             if self.task_groups(other) != self.task_groups(origin):
                 text = f"the pods of {name} define different task groups: YuniKorn uses those of {origin.full_name}"
-                self._builder.notices.finding(other.annotations[TASK_GROUPS], text)
+                self._builder.diagnostics.finding(other.annotations[TASK_GROUPS], text)
         return origin
 
     def task_groups(self, pod: Pod) -> tuple[TaskGroup, ...]:
@@ -72,7 +72,7 @@ class Origins:
         if key not in self._definitions:
             annotation = pod.annotations[TASK_GROUPS]
             try:
-                self._definitions[key] = read_task_groups(annotation, pod.namespace, self._builder.notices)
+                self._definitions[key] = read_task_groups(annotation, pod.namespace, self._builder.diagnostics)
             except ManifestError as error:
                 if not is_stored(pod.source):
                     raise

@@ -12,7 +12,7 @@ from typing import Final
 
 from reference.cluster import User
 from reference.cluster.queue import WILDCARD
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.yunikorn.queue_parts import QUEUE_NAME, flag
 from reference.parsing.document import Field, only_keys
 
@@ -57,7 +57,7 @@ class PlacementRule:
     deny: bool = False
 
 
-def read_rule(rule: Field, notices: Notices, depth: int = 0) -> PlacementRule:
+def read_rule(rule: Field, diagnostics: Diagnostics, depth: int = 0) -> PlacementRule:
     """Read a rule and its parents. Raises ManifestError for one that the core refuses."""
     if depth >= _MAX_DEPTH:
         raise rule.invalid(f"parent rules are nested more than {_MAX_DEPTH} deep")
@@ -67,37 +67,37 @@ def read_rule(rule: Field, notices: Notices, depth: int = 0) -> PlacementRule:
     if kind is None:
         raise name.error("provided, user, fixed or tag")
     value, parent = rule.optional("value", lambda field: field.scalar("text"), "").lower(), rule.get("parent")
-    principals, deny = _read_filter(rule.get("filter"), notices)
+    principals, deny = _read_filter(rule.get("filter"), diagnostics)
     if kind in (RuleKind.FIXED, RuleKind.TAG) and not value:
         raise rule.invalid(f"a {kind.value} rule needs a value")
     if kind is RuleKind.FIXED and not all(map(QUEUE_NAME.fullmatch, value.split("."))):
         raise rule.invalid(f"{value!r} is not a valid queue name")
     if kind is RuleKind.FIXED and value.startswith("root") and parent is not None:
         raise parent.invalid("a fixed rule with a full queue name cannot have a parent rule")
-    above = None if parent is None else read_rule(parent, notices, depth + 1)
+    above = None if parent is None else read_rule(parent, diagnostics, depth + 1)
     return PlacementRule(kind, value, flag(rule.get("create")), above, principals, deny)
 
 
-def _read_filter(field: Field | None, notices: Notices) -> tuple[Principals, bool]:
+def _read_filter(field: Field | None, diagnostics: Diagnostics) -> tuple[Principals, bool]:
     if field is None:
         return EVERYONE, False
     only_keys(field, "type", "users", "groups")
     kind = field.get("type")
     if kind and kind.string().lower() not in ("", "allow", "deny"):
         raise kind.error("allow or deny")
-    users, groups = (_entries(field.list_of(key), notices) for key in ("users", "groups"))
+    users, groups = (_entries(field.list_of(key), diagnostics) for key in ("users", "groups"))
     # The core accepts "Deny", and then treats it as allow.
     return Principals(users, groups) if users or groups else EVERYONE, kind is not None and kind.value == "deny"
 
 
-def _entries(fields: list[Field], notices: Notices) -> tuple[str | re.Pattern[str], ...]:
+def _entries(fields: list[Field], diagnostics: Diagnostics) -> tuple[str | re.Pattern[str], ...]:
     """Only a single entry can be a regular expression."""
     names = tuple(field.scalar("a name") for field in fields)
     if len(names) == 1 and not _REGEX_SYNTAX.isdisjoint(names[0]):
         try:
             return (re.compile(names[0]),)
         except re.error, OverflowError, RecursionError:
-            notices.add(fields[0], "this filter is not a supported regular expression: it matches nobody")
+            diagnostics.add(fields[0], "this filter is not a supported regular expression: it matches nobody")
     return names
 
 

@@ -14,7 +14,7 @@ from reference.cluster import NOTHING, Caveat, Effect, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, QueueProperties
 from reference.manifests.core.durations import duration_ms
 from reference.manifests.core.templates import section
-from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
+from reference.manifests.diagnostics import UNENFORCED_MAXIMUM, Diagnostics
 from reference.manifests.quantity import INT64_MAX, QuantityError, yunikorn_amount
 from reference.manifests.schemas.ignored_keys import IgnoredKeys
 from reference.parsing.document import Field, only_keys
@@ -44,7 +44,7 @@ class ChildTemplate:
     properties: Mapping[str, str] = dataclasses.field(default_factory=dict)
 
 
-def queue_resources(field: Field | None, notices: Notices) -> Resources:
+def queue_resources(field: Field | None, diagnostics: Diagnostics) -> Resources:
     """Read the amounts of a queue or a limit, such as ``{vcore: 10, memory: 4G}``."""
     amounts: dict[str, int] = {}
     if not field:
@@ -58,9 +58,9 @@ def queue_resources(field: Field | None, notices: Notices) -> Resources:
         if name == "cpu":
             text = "YuniKorn ignores 'cpu' in queues.yaml: use 'vcore'"
             if "guaranteed" in quantity.path:
-                notices.caveat(quantity, Caveat("cpu in guaranteed", text))
+                diagnostics.caveat(quantity, Caveat("cpu in guaranteed", text))
             else:
-                notices.caveat(quantity, Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
+                diagnostics.caveat(quantity, Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
         else:
             amounts[name] = amount
     return Resources(amounts)
@@ -86,7 +86,7 @@ def int32(text: str) -> int | None:
     return int(text) if re.fullmatch(r"[-+]?[0-9]{1,10}", text) and -(2**31) <= int(text) < 2**31 else None
 
 
-def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:
+def read_properties(field: Field | None, diagnostics: Diagnostics) -> dict[str, str]:
     """Read a queue's own properties. An invalid value becomes empty, which selects the default, as in the core."""
     result: dict[str, str] = {}
     if not field:
@@ -104,26 +104,26 @@ def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:
         else:
             is_valid, expected = True, ""  # see note_unknown_properties
         if not is_valid:
-            notices.add(value, f"{name} is {text!r}, not {expected}: YuniKorn uses the default", f"{name}={text}")
+            diagnostics.add(value, f"{name} is {text!r}, not {expected}: YuniKorn uses the default", f"{name}={text}")
         elif name == _BACKOFF and int(text) > 0:
-            notices.caveat(value, Caveat(name, f"{name} is not modelled: every pending pod is tried in each cycle"))
+            diagnostics.caveat(value, Caveat(name, f"{name} is not modelled: every pending pod is tried in each cycle"))
         result[name] = text if is_valid else ""
     return result
 
 
-def note_unknown_properties(holder: Field, notices: Notices, *, is_in_use: bool) -> None:
+def note_unknown_properties(holder: Field, diagnostics: Diagnostics, *, is_in_use: bool) -> None:
     """Report the properties of a queue or a child template that the core skips.
 
     Users may keep properties of their own there, such as ``owner`` or ``example.com/team``, and those are harmless.
     A dot without a domain is the form of the core's own names.
     """
     effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE  # properties set orders and preemption, and lift no limit
-    ignored = IgnoredKeys(notices=notices, scheduler="YuniKorn", is_in_use=is_in_use, effects=effects)
+    ignored = IgnoredKeys(diagnostics=diagnostics, scheduler="YuniKorn", is_in_use=is_in_use, effects=effects)
     known = (*_CHOICES, *_DELAYS, *_NUMBERS)
     for name, value in section(holder, "properties").members():
         is_users_own = "." not in name or "/" in name
         if is_users_own:
-            notices.add(value, f"YuniKorn ignores the unknown queue property {name!r}", name, of_key=True)
+            diagnostics.add(value, f"YuniKorn ignores the unknown queue property {name!r}", name, of_key=True)
         elif name not in known:
             ignored.note(value, "queue property", name, known)
 
@@ -149,7 +149,7 @@ def queue_properties(properties: Mapping[str, str]) -> QueueProperties:
     )
 
 
-def read_child_template(template: Field | None, notices: Notices) -> ChildTemplate | None:
+def read_child_template(template: Field | None, diagnostics: Diagnostics) -> ChildTemplate | None:
     """Read ``childtemplate``. Return None for an empty one, so that the parent's applies."""
     if template is None:
         return None
@@ -157,7 +157,10 @@ def read_child_template(template: Field | None, notices: Notices) -> ChildTempla
     resources = template.get("resources")
     if resources:
         only_keys(resources, "guaranteed", "max")
-    stated = [queue_resources(resources.get(key) if resources else None, notices) for key in ("max", "guaranteed")]
+    stated = [queue_resources(resources.get(key) if resources else None, diagnostics) for key in ("max", "guaranteed")]
     maximum, guaranteed = (NOTHING if each.is_zero() else each for each in stated)
-    count, properties = count_of(template.get("maxapplications")), read_properties(template.get("properties"), notices)
+    count, properties = (
+        count_of(template.get("maxapplications")),
+        read_properties(template.get("properties"), diagnostics),
+    )
     return ChildTemplate(maximum, guaranteed, count, properties) if any(stated) or count or properties else None

@@ -15,7 +15,7 @@ from typing import Final
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.templates import section, text_at
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.yunikorn.queues import QueueConfig, default_queues, read_queue_config
 from reference.parsing.document import Field, ManifestError
 from reference.parsing.files import decode
@@ -52,26 +52,28 @@ def _is_yunikorns(config_map: Field, host: Field) -> bool:
         return False
 
 
-def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices) -> QueueConfig:
+def find_queues(configs: list[Field], config_maps: list[Field], diagnostics: Diagnostics) -> QueueConfig:
     """Read the one configuration in the input, or the default. Raise ManifestError if there are several."""
     if configs and config_maps and all(map(is_stored, config_maps)):
-        notices.add(configs[0], "this file replaces the cluster's queues.yaml")
+        diagnostics.add(configs[0], "this file replaces the cluster's queues.yaml")
         config_maps = []
     if len(config_maps) > 1:
         names = [m.need("metadata", "metadata with a name").need("name", "a name").string() for m in config_maps]
         if names.count(CONFIG_MAP) == 1:
             config_maps = [config_maps[names.index(CONFIG_MAP)]]
-            notices.add(config_maps[0], f"several ConfigMaps have a queues.yaml: using {CONFIG_MAP}")
+            diagnostics.add(config_maps[0], f"several ConfigMaps have a queues.yaml: using {CONFIG_MAP}")
     sources = configs + config_maps
     if not sources:
-        notices.add_general("no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace")
+        diagnostics.add_general(
+            "no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace"
+        )
         return default_queues()
     if len(sources) > 1:
         files = f"{sources[0].document.file} and {sources[1].document.file}"
         raise sources[1].invalid(f"the input has two queue configurations, {files}: pass only one")
     if configs:
-        return read_queue_config(configs[0], notices)
-    return read_queue_config(_unpacked(config_maps[0]), notices, config_maps[0])
+        return read_queue_config(configs[0], diagnostics)
+    return read_queue_config(_unpacked(config_maps[0]), diagnostics, config_maps[0])
 
 
 def shim_options(index: Index) -> dict[str, str]:

@@ -19,7 +19,7 @@ from reference.cluster.resources import NOTHING, Resources, total
 from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS, QueueProperties, YuniKornSettings
 from reference.manifests.core.objects import is_dumped, is_stored
 from reference.manifests.core.templates import section
-from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices, PlaceOf
+from reference.manifests.diagnostics import UNENFORCED_MAXIMUM, Diagnostics, PlaceOf
 from reference.manifests.yunikorn.placement_rules import PlacementRule, Principals, RuleKind, read_acls, read_rule
 from reference.manifests.yunikorn.queue_parts import (
     QUEUE_NAME,
@@ -94,48 +94,48 @@ def default_queues() -> QueueConfig:
     return QueueConfig(tree, rules=(PlacementRule(RuleKind.TAG, "namespace", create=True),), dynamic=(DEFAULT_QUEUE,))
 
 
-def read_queue_config(config: Field, notices: Notices, config_map: Field | None = None) -> QueueConfig:
+def read_queue_config(config: Field, diagnostics: Diagnostics, config_map: Field | None = None) -> QueueConfig:
     """Read the ``default`` partition. Unless its ``config_map`` is live, it may be shortened. Raise ManifestError."""
     only_keys(config, "partitions", "checksum", *(() if config.document.host else _REST_KEYS))
-    partition = _default_partition(config.need("partitions", "a list of partitions"), notices)
+    partition = _default_partition(config.need("partitions", "a list of partitions"), diagnostics)
     only_keys(
         partition, "name", "queues", "placementrules", "limits", "preemption", "nodesortpolicy", "usergroupresolver"
     )
-    root = _root(partition, notices)
+    root = _root(partition, diagnostics)
     _check_resources(root, NOTHING)
     _check_applications(root)
-    limits = read_limits(partition.get("limits"), notices, queue_applications=root.max_applications)
+    limits = read_limits(partition.get("limits"), diagnostics, queue_applications=root.max_applications)
     if limits and root.limits and list(limits) != list(root.limits):
         raise root.place("limits").invalid("the limits of the root queue differ from those of the partition")
     root.limits = root.limits or limits
     _check_limits(root, {})
-    rules = tuple(read_rule(rule, notices) for rule in partition.list_of("placementrules"))
+    rules = tuple(read_rule(rule, diagnostics) for rule in partition.list_of("placementrules"))
     built: dict[str, tuple[_Declared, QueueProperties]] = {}
-    tree = QueueTree(_build(root, "", {}, notices, built))
+    tree = QueueTree(_build(root, "", {}, diagnostics, built))
     acls = {name: queue.acls for name, (queue, _) in built.items() if queue.acls}
     is_from_rest_api = not config.document.host and config.get("checksum") is not None
     is_live = config_map is not None and is_stored(config_map)
     is_in_use = is_from_rest_api or (config_map is not None and is_dumped(config_map))
     for queue, _ in built.values():
         if isinstance(queue.source.value, dict):  # not a root that YuniKorn inserts
-            note_unknown_properties(queue.source, notices, is_in_use=is_in_use)
-            note_unknown_properties(section(queue.source, "childtemplate"), notices, is_in_use=is_in_use)
+            note_unknown_properties(queue.source, diagnostics, is_in_use=is_in_use)
+            note_unknown_properties(section(queue.source, "childtemplate"), diagnostics, is_in_use=is_in_use)
     if not acls and (is_live or is_from_rest_api):
         acls = {ROOT: ()}
     elif not acls:
         text = "no queue has a submitacl or adminacl, so YuniKorn rejects every application: assuming submitacl '*'"
-        notices.caveats[Caveat("submitacl", text, effects=Effect.ASSUMES)] = None
+        diagnostics.caveats[Caveat("submitacl", text, effects=Effect.ASSUMES)] = None
     resolver = partition.get("usergroupresolver")
     if resolver:
         only_keys(resolver, "type")
         if resolver.optional("type", Field.string, ""):
             text = "usergroupresolver is not queried: users are in the groups that their pods name"
-            notices.caveat(resolver, Caveat("usergroupresolver", text, effects=Effect.ASSUMES))
+            diagnostics.caveat(resolver, Caveat("usergroupresolver", text, effects=Effect.ASSUMES))
     policy = partition.get("nodesortpolicy")
     if policy:
         only_keys(policy, "type", "resourceweights")
     settings = YuniKornSettings(
-        _preemption(partition.get("preemption"), notices),
+        _preemption(partition.get("preemption"), diagnostics),
         tuple((name, properties) for name, (_, properties) in built.items()),
         resource_weights(policy.get("resourceweights") if policy else None),
     )
@@ -144,7 +144,7 @@ def read_queue_config(config: Field, notices: Notices, config_map: Field | None 
     return QueueConfig(tree, order, settings, rules, acls, templates)
 
 
-def _default_partition(partitions: Field, notices: Notices) -> Field:
+def _default_partition(partitions: Field, diagnostics: Diagnostics) -> Field:
     by_name: dict[str, Field] = {}
     for partition in partitions.elements():
         name = partition.get("name")
@@ -156,13 +156,13 @@ def _default_partition(partitions: Field, notices: Notices) -> Field:
         raise partitions.invalid("no partition is named 'default', which is the one that Kubernetes uses")
     for other, partition in by_name.items():
         if other != _DEFAULT_PARTITION:
-            notices.add(partition, f"skipping partition {other!r}: Kubernetes uses 'default'")
+            diagnostics.add(partition, f"skipping partition {other!r}: Kubernetes uses 'default'")
     return by_name[_DEFAULT_PARTITION]
 
 
-def _root(partition: Field, notices: Notices) -> _Declared:
+def _root(partition: Field, diagnostics: Diagnostics) -> _Declared:
     declared = partition.need("queues", "a list of queues")
-    top = [_declare(queue, notices, 1) for queue in declared.elements()]
+    top = [_declare(queue, diagnostics, 1) for queue in declared.elements()]
     if len(top) == 1 and top[0].name == ROOT:
         root = top[0]
         root.is_parent = True
@@ -174,12 +174,12 @@ def _root(partition: Field, notices: Notices) -> _Declared:
                 )
         return root
     if any(queue.name == ROOT for queue in top):
-        notices.add(declared, "YuniKorn adds a root queue above these, so the queue named root becomes root.root")
+        diagnostics.add(declared, "YuniKorn adds a root queue above these, so the queue named root becomes root.root")
     _refuse_repeats(top)
     return _Declared(declared, ROOT, is_parent=True, children=top)
 
 
-def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
+def _declare(queue: Field, diagnostics: Diagnostics, depth: int) -> _Declared:
     if depth > MAX_DEPTH:
         raise queue.invalid(f"queues are nested more than {MAX_DEPTH} levels deep")
     only_keys(
@@ -197,18 +197,18 @@ def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
         text.lower(),
         is_parent=flag(queue.get("parent")),
         max_applications=count_of(queue.get("maxapplications")),
-        properties=read_properties(queue.get("properties"), notices),
+        properties=read_properties(queue.get("properties"), diagnostics),
         acls=read_acls(queue),
-        template=read_child_template(queue.get("childtemplate"), notices),
-        children=[_declare(child, notices, depth + 1) for child in queue.list_of("queues")],
+        template=read_child_template(queue.get("childtemplate"), diagnostics),
+        children=[_declare(child, diagnostics, depth + 1) for child in queue.list_of("queues")],
     )
     resources = queue.get("resources")
     if resources:
         only_keys(resources, "guaranteed", "max")
-        result.guaranteed = queue_resources(resources.get("guaranteed"), notices)
-        result.maximum = queue_resources(resources.get("max"), notices)
+        result.guaranteed = queue_resources(resources.get("guaranteed"), diagnostics)
+        result.maximum = queue_resources(resources.get("max"), diagnostics)
     _refuse_repeats(result.children)
-    result.limits = read_limits(queue.get("limits"), notices, result.maximum, result.max_applications)
+    result.limits = read_limits(queue.get("limits"), diagnostics, result.maximum, result.max_applications)
     return result
 
 
@@ -261,17 +261,19 @@ def _build(
     queue: _Declared,
     above: str,
     defaults: dict[str, str],
-    notices: Notices,
+    diagnostics: Diagnostics,
     built: dict[str, tuple[_Declared, QueueProperties]],
 ) -> Queue:
     name = f"{above}.{queue.name}" if above else queue.name
     properties = defaults | queue.properties
     built[name] = queue, queue_properties(properties)
     maximum = queue.maximum
-    notices.place(PlaceOf.QUEUE, name, queue.source)
+    diagnostics.place(PlaceOf.QUEUE, name, queue.source)
     if maximum and maximum.is_zero():
         text = f"YuniKorn ignores the max of {name}, in which every amount is 0"
-        notices.caveat(queue.place("resources", "max"), Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
+        diagnostics.caveat(
+            queue.place("resources", "max"), Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA)
+        )
         maximum = NOTHING
     return Queue(
         name=name,
@@ -279,7 +281,7 @@ def _build(
         guaranteed=queue.guaranteed,
         sort_policy=sort_policy(properties),
         max_applications=queue.max_applications or None,
-        children=tuple(_build(child, name, inherited(properties), notices, built) for child in queue.children),
+        children=tuple(_build(child, name, inherited(properties), diagnostics, built) for child in queue.children),
         is_parent=queue.is_parent,
         limits=tuple(queue.limits),
     )
@@ -305,12 +307,12 @@ def resource_weights(weights: Field | None) -> tuple[tuple[str, int], ...]:
     return tuple(sorted((name, int(each * scale)) for name, each in exact.items())) or DEFAULT_WEIGHTS
 
 
-def _preemption(preemption: Field | None, notices: Notices) -> bool:
+def _preemption(preemption: Field | None, diagnostics: Diagnostics) -> bool:
     if preemption is None:
         return True
     only_keys(preemption, "enabled", "quotapreemptionenabled")
     if flag(preemption.get("quotapreemptionenabled")):
-        notices.caveat(preemption, QUOTA_PREEMPTION)
+        diagnostics.caveat(preemption, QUOTA_PREEMPTION)
     return preemption.optional("enabled", flag, True)
 
 

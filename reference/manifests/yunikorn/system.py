@@ -42,15 +42,15 @@ def _adopts(collection: Contents) -> Callable[[Pod], bool]:
 
 
 def _configuration(builder: ClusterBuilder, pods: Sequence[Pod]) -> QueueConfig:
-    dump, files, notices = builder.collection.dump, builder.collection.config_files, builder.notices
+    dump, files, diagnostics = builder.collection.dump, builder.collection.config_files, builder.diagnostics
     is_given = bool(files.queue_files or files.queue_config_maps)
     if dump and (dump.queues or not is_given):
-        given = find_queues(files.queue_files, files.queue_config_maps, notices) if is_given else None
-        return read_dump_queues(dump, notices, given)
+        given = find_queues(files.queue_files, files.queue_config_maps, diagnostics) if is_given else None
+        return read_dump_queues(dump, diagnostics, given)
     if pods and not is_given:
         text = "the input has no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace"
-        notices.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
-    return find_queues(files.queue_files, files.queue_config_maps, notices)
+        diagnostics.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
+    return find_queues(files.queue_files, files.queue_config_maps, diagnostics)
 
 
 def _is_configured(contents: Contents) -> bool:

@@ -16,7 +16,7 @@ from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.constraints import read_constraints
 from reference.manifests.core.neighbours import read_neighbours
 from reference.manifests.core.pods import Pod
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.quantity import INT64_MAX, QuantityError, base_name, parse_quantity
 from reference.manifests.schemas.ignored_keys import IgnoredKeys
 from reference.manifests.schemas.mistakes import EITHER_WAY, unknown_keys
@@ -40,12 +40,12 @@ _TYPES_OF_A_POD: Final = {
 POLICY_PARAMETERS: Final = ("gangSchedulingStyle", "placeholderTimeoutInSeconds")
 
 
-def read_task_groups(annotation: Field, namespace: str, notices: Notices) -> tuple[TaskGroup, ...]:
+def read_task_groups(annotation: Field, namespace: str, diagnostics: Diagnostics) -> tuple[TaskGroup, ...]:
     """Read a task-groups annotation. Raise ManifestError if the shim refuses it."""
     groups: list[TaskGroup] = []
     sums: dict[str, int] = {}
     for element in embedded_json(annotation).elements("a list of task groups"):
-        group = _read_group(element, namespace, notices)
+        group = _read_group(element, namespace, diagnostics)
         if any(group.name == other.name for other in groups):
             raise element.invalid(f"task group {group.name!r} is defined twice")
         for name, amount in group.pod_resource.items():
@@ -60,7 +60,7 @@ def placeholders_of(pod: Pod) -> tuple[TaskGroup, ...] | None:
     """Return the task groups that a pod declares, without warnings, or None if they are invalid."""
     annotation = pod.annotations.first(TASK_GROUPS)
     try:
-        return read_task_groups(annotation, pod.namespace, Notices()) if annotation else ()
+        return read_task_groups(annotation, pod.namespace, Diagnostics()) if annotation else ()
     except ManifestError:
         return None
 
@@ -78,7 +78,7 @@ def note_unknown_members(annotation: Field, ignored: IgnoredKeys) -> None:
                     subject = f"{name}.{mistake.subject}"
                     text = f"{subject} of a task group is unknown, and is not modelled"
                     caveat = Caveat(subject, text, ignored.gang, effects=EITHER_WAY, is_about_input=True)
-                    ignored.notices.caveat(mistake.field, caveat)
+                    ignored.diagnostics.caveat(mistake.field, caveat)
 
 
 def note_unknown_parameters(annotation: Field, ignored: IgnoredKeys) -> None:
@@ -89,7 +89,7 @@ def note_unknown_parameters(annotation: Field, ignored: IgnoredKeys) -> None:
             ignored.note(annotation, "scheduling policy parameter", key, POLICY_PARAMETERS)
 
 
-def _read_group(element: Field, namespace: str, notices: Notices) -> TaskGroup:
+def _read_group(element: Field, namespace: str, diagnostics: Diagnostics) -> TaskGroup:
     members = _members(element)
     name, count, resources = members.get("name"), members.get("minMember"), members.get("minResource")
     if name is None:
@@ -106,7 +106,7 @@ def _read_group(element: Field, namespace: str, notices: Notices) -> TaskGroup:
     return TaskGroup(
         name=text,
         min_member=count.integer(1, INT32_MAX, "a whole number, 1 or more"),
-        min_resource=_min_resource(resources, notices),
+        min_resource=_min_resource(resources, diagnostics),
         constraints=read_constraints(members),
         neighbours=read_neighbours(members, labels, namespace),
     )
@@ -123,7 +123,7 @@ def _members(element: Field) -> dict[str, Field]:
     return found
 
 
-def _min_resource(resources: Field, notices: Notices) -> Resources:
+def _min_resource(resources: Field, diagnostics: Diagnostics) -> Resources:
     amounts: dict[str, int] = {}
     for name, quantity in resources.members("a mapping of resources to quantities"):
         base = base_name(name)
@@ -137,7 +137,7 @@ def _min_resource(resources: Field, notices: Notices) -> Resources:
                 f"'vcore' in minResource is read as millicores ({amounts[base]}m), but Kubernetes rejects such a "
                 "placeholder, and YuniKorn then schedules without a gang: use 'cpu'"
             )
-            notices.caveat(quantity, Caveat("vcore in minResource", text, effects=Effect.NONE))
+            diagnostics.caveat(quantity, Caveat("vcore in minResource", text, effects=Effect.NONE))
         else:
             amounts[base] = amount_of(quantity, name)
     return Resources(amounts)
@@ -150,7 +150,7 @@ def _milli_cores(quantity: Field) -> int:
         raise quantity.error(error.expected, error.problem) from None
 
 
-def read_policy(annotation: Field | None, notices: Notices) -> tuple[GangStyle, int]:
+def read_policy(annotation: Field | None, diagnostics: Diagnostics) -> tuple[GangStyle, int]:
     """Read the style and the timeout in seconds from ``schedulingPolicyParameters``."""
     style, timeout = GangStyle.SOFT, DEFAULT_TIMEOUT_SECONDS
     if not annotation:
@@ -162,11 +162,11 @@ def read_policy(annotation: Field | None, notices: Notices) -> tuple[GangStyle, 
                 style = GangStyle(value)
             else:
                 text = f"the gangSchedulingStyle {value!r} is neither Soft nor Hard: using Soft"
-                notices.add(annotation, text, "style")
+                diagnostics.add(annotation, text, "style")
         elif key == "placeholderTimeoutInSeconds":
             if re.fullmatch(r"[+]?0*[1-9][0-9]{0,11}", value):
                 timeout = int(value)
             elif not re.fullmatch(r"[+-]?0+", value):
                 text = f"the timeout {value!r} is not a number of seconds: using {DEFAULT_TIMEOUT_SECONDS}"
-                notices.add(annotation, text, "timeout")
+                diagnostics.add(annotation, text, "timeout")
     return style, timeout

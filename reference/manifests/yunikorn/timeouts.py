@@ -37,7 +37,7 @@ def leftover_placeholders(name: str, pods: list[Pod], builder: ClusterBuilder) -
     if first_binding is None:
         return set()
     policy = next(filter(None, (pod.annotations.first(POLICY) for pod in pods)), None)
-    _, timeout = read_policy(policy, builder.notices)
+    _, timeout = read_policy(policy, builder.diagnostics)
     leftovers = builder.collection.derived.leftovers
     timer_start = max(first_binding, last_start(builder.index, "yunikorn"))
     ago = leftovers.overdue(bound, timer_start, timeout)

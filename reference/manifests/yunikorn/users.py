@@ -14,7 +14,7 @@ from typing import Final
 from reference.cluster import NOBODY, NOTHING, Limit, Resources, User
 from reference.cluster.queue import WILDCARD
 from reference.manifests.core.pods import Pod
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.yunikorn.queue_parts import count_of, queue_resources
 from reference.parsing.document import Field, ManifestError, only_keys
 from reference.parsing.roots import embedded_json
@@ -33,7 +33,7 @@ Inherited = Mapping[tuple[str, str], Limit]
 """By ``user`` or ``group`` and name, the tightest limit of the queues above."""
 
 
-def user_of(pod: Pod, notices: Notices) -> User:
+def user_of(pod: Pod, diagnostics: Diagnostics) -> User:
     """Return the user of the annotation, else of the label, else ``nobody``. The default group is the user's name."""
     info, label = pod.annotations.get(USER_INFO), pod.labels.get(USER_LABEL)
     if info is None:
@@ -47,13 +47,13 @@ def user_of(pod: Pod, notices: Notices) -> User:
         groups = tuple(each.string() for each in members["groups"].elements()) if "groups" in members else ()
     except ManifestError as error:
         text = f"YuniKorn ignores the invalid user.info and uses the user {NOBODY.name}: {error.cause}"
-        notices.add(info, text, "user.info")
+        diagnostics.add(info, text, "user.info")
         return NOBODY
     return User(name, groups or (name,))
 
 
 def read_limits(
-    limits: Field | None, notices: Notices, queue_max: Resources = NOTHING, queue_applications: int = 0
+    limits: Field | None, diagnostics: Diagnostics, queue_max: Resources = NOTHING, queue_applications: int = 0
 ) -> Stated:
     """Read a queue's limits, and validate them against the queue's own. Raise ManifestError."""
     found: Stated = {}
@@ -70,7 +70,7 @@ def read_limits(
         if seen["groups"] == {WILDCARD}:
             raise limit.invalid("a limit for the wildcard group needs a limit for a named group before it")
         resources, applications = limit.get("maxresources"), limit.get("maxapplications")
-        amounts = queue_resources(resources, notices)
+        amounts = queue_resources(resources, diagnostics)
         if resources and amounts and amounts.is_zero():
             raise resources.invalid("maxresources needs an amount above 0")
         if amounts.is_zero() and count_of(applications) == 0:

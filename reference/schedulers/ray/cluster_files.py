@@ -82,7 +82,7 @@ def _take_documents(paths: Sequence[Path | str], found: RayFiles, amounts: Amoun
         elif is_named or _may_be_json_or_yaml(path, text):
             take_file(path, text, found, amounts, is_named=is_named)
         else:
-            found.notices.add_general(f"skipping {path.name}, which is no input for Ray's autoscaler", str(path))
+            found.diagnostics.add_general(f"skipping {path.name}, which is no input for Ray's autoscaler", str(path))
     return status_texts
 
 
@@ -93,27 +93,27 @@ def _may_be_json_or_yaml(path: Path, text: str) -> bool:
 def _warn_of_cut_tables(found: RayFiles) -> None:
     for page in found.tables.full_pages:
         text = "`ray list` stops at 100 rows, so some may be missing: raise its --limit"
-        found.notices.caveat(page, Caveat(CaveatCode.PARTIAL_RAY_LIST.value, text, is_about_input=True))
+        found.diagnostics.caveat(page, Caveat(CaveatCode.PARTIAL_RAY_LIST.value, text, is_about_input=True))
 
 
 def _cluster_inside_other_document(found: RayFiles, amounts: Amounts) -> RayNodes | None:
     """Return the cluster that a snapshot has ``collected``, or else the one ``embedded`` in a RayJob or RayService."""
     if found.collected is not None:
-        cluster = read_cluster_yaml(found.collected, amounts, found.notices)
+        cluster = read_cluster_yaml(found.collected, amounts, found.diagnostics)
         return replace(cluster, autoscales=found.autoscales)
     if found.embedded is not None:
-        return read_ray_cluster(found.embedded, found.embedded, amounts, found.notices)
+        return read_ray_cluster(found.embedded, found.embedded, amounts, found.diagnostics)
     return None
 
 
 def _take_status(text: str, file: str, found: RayFiles, amounts: Amounts) -> None:
     """Add the nodes and the demand in a text of `ray status`. Without a cluster, its nodes also give the node types."""
     if found.cluster is None:
-        status = read_status(text, file, None, "", found.notices)
-        found.cluster = read_fixed_cluster(status, found.local, amounts, found.notices)
+        status = read_status(text, file, None, "", found.diagnostics)
+        found.cluster = read_fixed_cluster(status, found.local, amounts, found.diagnostics)
     else:
         head_type = found.cluster.instances[0].node_type  # a cluster's first node is its head
-        status = read_status(text, file, found.cluster.node_types, head_type, found.notices)
+        status = read_status(text, file, found.cluster.node_types, head_type, found.diagnostics)
     take_document(status, found, amounts)
 
 

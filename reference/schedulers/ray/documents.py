@@ -70,7 +70,7 @@ def take_file(path: Path, text: str, found: RayFiles, amounts: Amounts, *, is_na
             for item in _items(root):
                 take_document(item, found, amounts)
         else:
-            found.notices.add(root, f"skipping a document of {path.name} that is no input for Ray's autoscaler")
+            found.diagnostics.add(root, f"skipping a document of {path.name} that is no input for Ray's autoscaler")
 
 
 def _is_input(root: Field) -> bool:
@@ -124,9 +124,9 @@ def _take_cluster(root: Field, found: RayFiles, amounts: Amounts) -> None:
     if found.cluster is not None:
         raise root.error("one cluster", f"a second one (first at {found.cluster.source.location})")
     if "kind" in root.mapping():
-        found.cluster = read_ray_cluster(root, root.need("spec", "the cluster's spec"), amounts, found.notices)
+        found.cluster = read_ray_cluster(root, root.need("spec", "the cluster's spec"), amounts, found.diagnostics)
     else:
-        found.cluster = read_cluster_yaml(root, amounts, found.notices)
+        found.cluster = read_cluster_yaml(root, amounts, found.diagnostics)
 
 
 def _take_other_object(root: Field, found: RayFiles) -> None:
@@ -137,9 +137,9 @@ def _take_other_object(root: Field, found: RayFiles) -> None:
     if embedded:
         found.embedded = embedded
     elif kind == "Node":
-        found.notices.add(root, "skipping a Kubernetes Node: Ray's autoscaler uses only its node types", "Node")
+        found.diagnostics.add(root, "skipping a Kubernetes Node: Ray's autoscaler uses only its node types", "Node")
     else:
-        found.notices.add(root, f"skipping unsupported kind {kind!r}", "other kind")
+        found.diagnostics.add(root, f"skipping unsupported kind {kind!r}", "other kind")
 
 
 def _take_snapshot(root: Field, found: RayFiles, amounts: Amounts) -> None:
@@ -167,4 +167,4 @@ def _check_manifest(root: Field, found: RayFiles) -> None:
         found.has_unapplied_manifests = True
         for mistake in object_mistakes(root, "ray.io", text_at(root, "kind")):
             found.mistakes.append(mistake)
-            found.notices.caveat(mistake.field, mistake.caveat())
+            found.diagnostics.caveat(mistake.field, mistake.caveat())

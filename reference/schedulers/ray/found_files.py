@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat
 from reference.manifests.core.templates import at
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.manifests.schemas.mistakes import Mistake
 from reference.parsing.document import Field
 from reference.schedulers.ray.node_types import RayNodes
@@ -28,7 +28,7 @@ class RayFiles:
     cluster: RayNodes | None = None
     """The node types, and the nodes with which the cluster starts."""
     request: Field | None = None
-    notices: Notices = field(default_factory=Notices)
+    diagnostics: Diagnostics = field(default_factory=Diagnostics)
     embedded: Field | None = None
     """The cluster spec of a RayJob or RayService. It is used if there is no other cluster."""
     tables: Tables = field(default_factory=Tables)
@@ -71,9 +71,9 @@ class RayFiles:
     @property
     def warnings(self) -> tuple[Diagnostic, ...]:
         """The fields that were ignored, and the assumptions made."""
-        return self.notices.result()
+        return self.diagnostics.result()
 
     @property
     def caveats(self) -> tuple[Caveat, ...]:
         """The assumptions that could change the answer."""
-        return tuple(self.notices.caveats)
+        return tuple(self.diagnostics.caveats)

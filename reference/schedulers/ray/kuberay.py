@@ -19,7 +19,7 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.manifests.core.objects import texts, unread
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field
 from reference.parsing.roots import embedded_json
 from reference.schedulers.ray.arithmetic import Amount
@@ -56,30 +56,30 @@ _WORKER_KEYS: Final = (
 )  # fmt: skip
 
 
-def read_ray_cluster(root: Field, spec: Field, amounts: Amounts, notices: Notices) -> RayNodes:
+def read_ray_cluster(root: Field, spec: Field, amounts: Amounts, diagnostics: Diagnostics) -> RayNodes:
     """Read the spec of a cluster. ``root`` is the object that has it."""
-    unread(spec, notices, "a RayCluster", *_SPEC_KEYS)
+    unread(spec, diagnostics, "a RayCluster", *_SPEC_KEYS)
     autoscales = spec.optional("enableInTreeAutoscaling", Field.boolean, False)
     if not autoscales:
         text = "enableInTreeAutoscaling is off: no node is launched or terminated until you turn it on"
-        notices.caveat(spec, Caveat("enableInTreeAutoscaling", text))
-    idle_seconds = _idle_seconds(spec.get("autoscalerOptions"), notices)
+        diagnostics.caveat(spec, Caveat("enableInTreeAutoscaling", text))
+    idle_seconds = _idle_seconds(spec.get("autoscalerOptions"), diagnostics)
 
     head = spec.need("headGroupSpec", "the head's group")
-    unread(head, notices, "headGroupSpec", *_HEAD_KEYS)
-    head_type = NodeTypeConfig(HEAD, _resources(head, amounts, notices), 1, labels=_type_labels(head, notices))
+    unread(head, diagnostics, "headGroupSpec", *_HEAD_KEYS)
+    head_type = NodeTypeConfig(HEAD, _resources(head, amounts, diagnostics), 1, labels=_type_labels(head, diagnostics))
     types = {HEAD: head_type}
     instances = [idle_node(replace(head_type, labels=_labels(head)), 0, is_head=True)]
 
     for group in spec.list_of("workerGroupSpecs"):
-        unread(group, notices, "a worker group", *_WORKER_KEYS)
+        unread(group, diagnostics, "a worker group", *_WORKER_KEYS)
         name = group.need("groupName", "the group's name")
         if name.name() in types:
             raise name.error("each group once", f"the group {name.value!r} a second time")
         if group.optional("suspend", Field.boolean, False):
-            notices.add(group, "a worker group that is suspended has no nodes", "suspended")
+            diagnostics.add(group, "a worker group that is suspended has no nodes", "suspended")
             continue
-        node_type, running = _worker_type(name.name(), group, amounts, notices)
+        node_type, running = _worker_type(name.name(), group, amounts, diagnostics)
         types[node_type.name] = node_type
         as_started = replace(node_type, labels=_labels(group))
         instances += [idle_node(as_started, number) for number in range(running)]
@@ -94,18 +94,18 @@ def read_ray_cluster(root: Field, spec: Field, amounts: Amounts, notices: Notice
     )
 
 
-def _idle_seconds(options: Field | None, notices: Notices) -> int:
+def _idle_seconds(options: Field | None, diagnostics: Diagnostics) -> int:
     """Read ``autoscalerOptions``, of which only the timeout is modelled."""
-    unread(options, notices, "autoscalerOptions", "idleTimeoutSeconds", "version")
+    unread(options, diagnostics, "autoscalerOptions", "idleTimeoutSeconds", "version")
     if not options:
         return _IDLE_SECONDS
     if options.optional("version", Field.scalar, "") == "v1":
         text = "autoscaler v1 is not modelled: the answers are those of v2"
-        notices.caveat(options, Caveat("autoscalerOptions.version", text))
+        diagnostics.caveat(options, Caveat("autoscalerOptions.version", text))
     return options.optional("idleTimeoutSeconds", read_count, _IDLE_SECONDS)
 
 
-def _worker_type(name: str, group: Field, amounts: Amounts, notices: Notices) -> tuple[NodeTypeConfig, int]:
+def _worker_type(name: str, group: Field, amounts: Amounts, diagnostics: Diagnostics) -> tuple[NodeTypeConfig, int]:
     """Return the type of a worker group, and how many of its nodes run."""
     hosts = group.optional("numOfHosts", lambda stated: stated.integer(1, MAX_COUNT), 1)
     least = group.optional("minReplicas", read_count, 0)
@@ -113,25 +113,25 @@ def _worker_type(name: str, group: Field, amounts: Amounts, notices: Notices) ->
     replicas = group.optional("replicas", read_count, least)
     node_type = NodeTypeConfig(
         name=name,
-        resources=_resources(group, amounts, notices),
+        resources=_resources(group, amounts, diagnostics),
         max_workers=min(most * hosts, MAX_COUNT),
         min_workers=min(least * hosts, MAX_COUNT),
-        labels=_type_labels(group, notices),
+        labels=_type_labels(group, diagnostics),
         priority=group.optional("priority", read_priority, 0),
         idle_timeout_s=group.optional("idleTimeoutSeconds", lambda stated: float(read_count(stated)), None),
     )
     return node_type, min(replicas * hosts, MAX_COUNT)
 
 
-def _type_labels(group: Field, notices: Notices) -> dict[str, str]:
+def _type_labels(group: Field, diagnostics: Diagnostics) -> dict[str, str]:
     if group.get("labels") is None and _labels(group):
         text = "the autoscaler ignores the labels in rayStartParams: use the group's top-level labels"
-        notices.add(group, text, text)
+        diagnostics.add(group, text, text)
     return group.optional("labels", Field.string_map, {})
 
 
-def _resources(group: Field, amounts: Amounts, notices: Notices) -> dict[str, Amount]:
-    found = _container(group, amounts, notices)
+def _resources(group: Field, amounts: Amounts, diagnostics: Diagnostics) -> dict[str, Amount]:
+    found = _container(group, amounts, diagnostics)
     params = group.get("rayStartParams")
     for key, name in (("num-cpus", "CPU"), ("num-gpus", "GPU"), ("memory", "memory")):
         stated = params.get(key) if params else None
@@ -153,7 +153,7 @@ def _resources(group: Field, amounts: Amounts, notices: Notices) -> dict[str, Am
     return {name: amount for name, amount in found.items() if amount}
 
 
-def _container(group: Field, amounts: Amounts, notices: Notices) -> dict[str, Amount]:
+def _container(group: Field, amounts: Amounts, diagnostics: Diagnostics) -> dict[str, Amount]:
     """Return the resources of the first container."""
     template = group.need("template", "a pod template")
     containers = template.need("spec", "the pods' spec").need("containers", "a list of containers")
@@ -177,7 +177,7 @@ def _container(group: Field, amounts: Amounts, notices: Notices) -> dict[str, Am
                 found["GPU"] = amount
             elif amount and key != gpu:
                 text = f"Ray counts one kind of GPU in a container, here {gpu}: {key} is ignored"
-                notices.add(quantity, text, f"second GPU {key}")
+                diagnostics.add(quantity, text, f"second GPU {key}")
     head = _tpu_head(texts(template.get("spec"), "nodeSelector").raw) if "TPU" in found else ""
     if head:
         found[head] = 1

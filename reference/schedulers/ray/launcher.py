@@ -15,7 +15,7 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.manifests.core.objects import unread
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Field, ManifestError
 from reference.schedulers.ray.instance_types import instance_type
 from reference.schedulers.ray.node_types import (
@@ -37,9 +37,9 @@ _CLUSTER_KEYS: Final = ("cluster_name", "max_workers", "idle_timeout_minutes", "
 _TYPE_KEYS: Final = ("resources", "min_workers", "max_workers", "idle_timeout_s", "priority", "labels")
 
 
-def read_cluster_yaml(root: Field, amounts: Amounts, notices: Notices) -> RayNodes:
+def read_cluster_yaml(root: Field, amounts: Amounts, diagnostics: Diagnostics) -> RayNodes:
     """Read a cluster YAML that has ``available_node_types``."""
-    unread(root, notices, "a cluster YAML", *_CLUSTER_KEYS)
+    unread(root, diagnostics, "a cluster YAML", *_CLUSTER_KEYS)
     workers = root.optional("max_workers", read_count, _DEFAULT_WORKERS)
     minutes = root.get("idle_timeout_minutes")
     idle_seconds = DEFAULT_IDLE_SECONDS if minutes is None else float(read_number(minutes, "minutes, 0 or more")) * 60
@@ -48,7 +48,7 @@ def read_cluster_yaml(root: Field, amounts: Amounts, notices: Notices) -> RayNod
     types: dict[str, NodeTypeConfig] = {}
     instance_types: dict[str, str] = {}
     for name, stated in listed.members("a mapping of names to node types"):
-        unread(stated, notices, "a node type", *_TYPE_KEYS)
+        unread(stated, diagnostics, "a node type", *_TYPE_KEYS)
         is_head = name == head.value
         least = stated.optional("min_workers", read_count, 0)
         default_most = max(0 if is_head else workers, least)
@@ -91,7 +91,7 @@ def _head_node_type(root: Field, kinds: Field) -> Field:
     return root.need("head_node_type", "the name of the head's node type")
 
 
-def read_fixed_cluster(status: Field, local: Field | None, amounts: Amounts, notices: Notices) -> RayNodes:
+def read_fixed_cluster(status: Field, local: Field | None, amounts: Amounts, diagnostics: Diagnostics) -> RayNodes:
     """Return the nodes of ``ray status -v`` as a cluster that cannot grow. ``local`` is a local provider's YAML."""
     nodes = status.list_of("instances")
     if not nodes:
@@ -112,7 +112,7 @@ def read_fixed_cluster(status: Field, local: Field | None, amounts: Amounts, not
         types[name] = NodeTypeConfig(name=name, resources=has, max_workers=count, min_workers=count)
     if local is None:
         text = "the cluster is taken to have a fixed size: if it has an autoscaler, add its RayCluster or cluster YAML"
-        notices.general_caveat(Caveat("fixed size", text), status.document.file)
+        diagnostics.general_caveat(Caveat("fixed size", text), status.document.file)
     elif len(nodes) < _local_size(local):
         raise local.need("provider", "a provider").invalid(
             f"the status shows the resources of only {len(nodes)} of these {_local_size(local)} machines: pass the "

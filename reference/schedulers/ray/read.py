@@ -100,7 +100,7 @@ def load_request(
             request, files.cluster.instance_types, files.cluster.source, has_real_nodes=has_real_nodes
         )
         if doubt := doubt_about_types(request):
-            files.notices.caveat(files.cluster.source, Caveat("resources", doubt, is_about_input=True))
+            files.diagnostics.caveat(files.cluster.source, Caveat("resources", doubt, is_about_input=True))
     if files.mistakes:
         request = replace(request, export=replace(request.export, mistake=files.mistakes[0].text))
     if files.prices is not None:

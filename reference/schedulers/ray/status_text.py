@@ -17,7 +17,7 @@ from typing import Any, Final
 
 from reference.cluster import Caveat
 from reference.errors import shorten
-from reference.manifests.notices import Notices
+from reference.manifests.diagnostics import Diagnostics
 from reference.parsing.document import Document, Field, ManifestError
 from reference.parsing.position import Path, Position
 from reference.schedulers.ray.gcs_snapshot import Bundle, ReadBundle
@@ -43,12 +43,14 @@ def is_status(text: str) -> bool:
     return _HEADER.search(text) is not None
 
 
-def read_status(text: str, file: str, types: Mapping[str, NodeTypeConfig] | None, head: str, notices: Notices) -> Field:
+def read_status(
+    text: str, file: str, types: Mapping[str, NodeTypeConfig] | None, head: str, diagnostics: Diagnostics
+) -> Field:
     """Convert ``text`` to a request. ``head`` is the head's node type. Raises ManifestError.
 
     Without ``types``, any node type is accepted.
     """
-    return _Status(file, types, head, notices).read(text)
+    return _Status(file, types, head, diagnostics).read(text)
 
 
 def with_status(request: SchedulingRequest, root: Field, bundle: ReadBundle) -> SchedulingRequest:
@@ -79,8 +81,10 @@ def with_status(request: SchedulingRequest, root: Field, bundle: ReadBundle) -> 
 class _Status(Document):
     """Reads line by line, with a method for each section."""
 
-    def __init__(self, file: str, types: Mapping[str, NodeTypeConfig] | None, head: str, notices: Notices) -> None:
-        self.file, self._types, self._head, self._notices = file, types, head, notices
+    def __init__(
+        self, file: str, types: Mapping[str, NodeTypeConfig] | None, head: str, diagnostics: Diagnostics
+    ) -> None:
+        self.file, self._types, self._head, self._diagnostics = file, types, head, diagnostics
         self._parts: dict[str, list[dict[str, Any]]] = {"instances": [], "requests": [], "gangs": [], "constraints": []}
         self._places: dict[Path, Position] = {}
         self._counted: Counter[str] = Counter()
@@ -126,7 +130,7 @@ class _Status(Document):
             "ray status shows no labels or label selectors, and rounds memory: nodes get the labels of their type, "
             "and demand selects none; it may also omit tasks that wait inside a placement group"
         )
-        self._notices.general_caveat(Caveat("ray status", text), self.file)
+        self._diagnostics.general_caveat(Caveat("ray status", text), self.file)
         return Field(self, (), self._parts)
 
     def _check_is_whole(self, missing: list[str]) -> None:
@@ -163,7 +167,7 @@ class _Status(Document):
 
     def _warn(self, text: str) -> None:
         self._places[()] = Position(self._number, 1)
-        self._notices.add(Field(self, (), None), text, text)
+        self._diagnostics.add(Field(self, (), None), text, text)
 
     def _add(self, part: str, **entry: object) -> dict[str, Any]:
         self._places[part, len(self._parts[part])] = Position(self._number, 1)

@@ -22,7 +22,7 @@ from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.options import Edition, Options, Point
 from reference.schedulers.volcano.plugins.proportion import Proportion
 from reference.schedulers.volcano.snapshot import Snapshot
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 
 SUPPORTED_FEATURES: Final = frozenset(
     {
@@ -39,7 +39,7 @@ SUPPORTED_FEATURES: Final = frozenset(
 )
 """The cluster features that every edition supports."""
 
-_LOGGED = frozenset({StepKind.COMMIT, StepKind.DISCARD, StepKind.ENQUEUE})
+_LOGGED = frozenset({SessionStepKind.COMMIT, SessionStepKind.DISCARD, SessionStepKind.ENQUEUE})
 
 
 def knows(options: Mapping[str, object]) -> frozenset[Feature]:
@@ -106,7 +106,7 @@ def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
 class _Run:
     def __init__(self, snapshot: Snapshot) -> None:
         self.snapshot, self._scheduler = snapshot, snapshot.scheduler
-        self.log: list[Step] = []
+        self.log: list[SessionStep] = []
         self._evictions: list[Eviction] = []
         self._preempted: dict[str, Reason] = {}
         self._pipelined: dict[str, str] = {}
@@ -170,11 +170,11 @@ class _Run:
         """Return the jobs that kept resources from allocate without being bound, and the action that pipelined them."""
         actions, kept = self._scheduler.configuration.actions, dict(record.pipelined)
         earlier = actions[: actions.index("allocate") + 1] if "allocate" in actions else ()
-        commits = {(step.job, step.action) for step in record.steps if step.kind is StepKind.COMMIT}
+        commits = {(step.job, step.action) for step in record.steps if step.kind is SessionStepKind.COMMIT}
         return {
             step.job: step.action
             for step in reversed(record.steps)
-            if step.kind is StepKind.LEAVE
+            if step.kind is SessionStepKind.LEAVE
             or (step.action in earlier and step.task in kept and (step.job, step.action) in commits)
         }
 

@@ -24,7 +24,7 @@ from reference.schedulers.volcano.node_table import NodeTable
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.orders import Orders
 from reference.schedulers.volcano.plugins import Plugin
-from reference.schedulers.volcano.statement import Operation, StepKind
+from reference.schedulers.volcano.statement import Operation, SessionStepKind
 
 
 class Decisions:
@@ -92,18 +92,18 @@ class Decisions:
     def bind_fails(self, operation: Operation) -> bool:
         """Return whether the operation allocates a task whose bind is set to fail. It fails only once."""
         name = operation.task.name
-        if operation.kind is not StepKind.ALLOCATE or name not in self._failing_binds:
+        if operation.kind is not SessionStepKind.ALLOCATE or name not in self._failing_binds:
             return False
         self._failing_binds.discard(name)
         return True
 
-    def carry_out(self, kind: StepKind, task: Task) -> None:
+    def carry_out(self, kind: SessionStepKind, task: Task) -> None:
         """Make one tentative change final. ``kind`` is ALLOCATE, which binds the task, EVICT or PIPELINE."""
-        if kind is StepKind.ALLOCATE:
+        if kind is SessionStepKind.ALLOCATE:
             task.job.set_status(task, TaskStatus.BINDING)
             del self.unbound[task.name]
             self.bound.append(task)
-        elif kind is StepKind.EVICT:
+        elif kind is SessionStepKind.EVICT:
             self.evicted.append(task)
         else:
             self.pipelined[task.name] = task
@@ -111,7 +111,7 @@ class Decisions:
     def dispatch(self, job: Job) -> None:
         """Bind all allocated tasks of a job."""
         for task in list(job.in_status(TaskStatus.ALLOCATED)):
-            self.carry_out(StepKind.ALLOCATE, task)
+            self.carry_out(SessionStepKind.ALLOCATE, task)
 
     # --- the end of the session ---
 

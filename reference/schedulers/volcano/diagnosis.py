@@ -18,7 +18,7 @@ from reference.schedulers.volcano.amounts import dimensions, quantity
 from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Task, TaskStatus
 from reference.schedulers.volcano.options import Point
 from reference.schedulers.volcano.snapshot import Snapshot
-from reference.schedulers.volcano.statement import Statement, StepKind
+from reference.schedulers.volcano.statement import SessionStepKind, Statement
 
 _TRIAL_BUDGET: Final = 50_000
 """Bound pods to visit in trial evictions. Jobs beyond it get their cause without a remark on preemption."""
@@ -209,7 +209,7 @@ class Diagnosis:
             return []
         self._budget -= cost
         statement = (Preemption(session, job.queue) if action == "preempt" else Reclamation(session)).attempt(job)
-        victims = {op.task.job.name for op in statement.operations if op.kind is StepKind.EVICT}
+        victims = {op.task.job.name for op in statement.operations if op.kind is SessionStepKind.EVICT}
         helps = session.votes.job_pipelined(job)
         statement.discard()
         return sorted(victims) if helps else []

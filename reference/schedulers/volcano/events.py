@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
-from reference.schedulers.volcano.statement import Step
+from reference.schedulers.volcano.statement import SessionStep
 
 
 class EventName(enum.Enum):
@@ -40,7 +40,7 @@ class Record:
     bound: tuple[tuple[str, str], ...] = ()
     evicted: tuple[str, ...] = ()
     pipelined: tuple[tuple[str, str], ...] = ()
-    steps: tuple[Step, ...] = ()
+    steps: tuple[SessionStep, ...] = ()
     preemptors: tuple[tuple[str, str], ...] = ()
     """For each task that a session evicted, the job that it made room for, and the action."""
 

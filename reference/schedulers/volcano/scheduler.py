@@ -40,7 +40,7 @@ from reference.schedulers.volcano.node_table import NodeTable
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.options import Configuration
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import Step, StepKind, StepLog
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind, StepLog
 from reference.schedulers.volcano.ties import Ties
 from reference.schedulers.volcano.usage import QueueUsage
 
@@ -59,7 +59,7 @@ class Scheduler:
         queues: Iterable[Queue] = (),
         hyper_nodes: Iterable[HyperNode] = (),
         running: Iterable[RunningPod] = (),
-        observer: Callable[[Step], None] | None = None,
+        observer: Callable[[SessionStep], None] | None = None,
         ties: Ties | None = None,
         foreign: Iterable[RunningPod] = (),
     ) -> None:
@@ -268,10 +268,10 @@ class Scheduler:
         log = StepLog(self.observer)
         session = self.open_session(log)
         self.session = session
-        log.note(StepKind.OPEN)
+        log.note(SessionStepKind.OPEN)
         for action in self.configuration.actions:
             log.action = action
-            log.note(StepKind.START)
+            log.note(SessionStepKind.START)
             ACTIONS[action](session)
         log.action = ""
         decisions = session.decisions
@@ -279,7 +279,7 @@ class Scheduler:
         pipelined = tuple(sorted((task.name, task.node) for task in decisions.pipelined.values()))
         session.close()
         self.session = None
-        log.note(StepKind.CLOSE)
+        log.note(SessionStepKind.CLOSE)
         return Record(
             EventName.RUN_SESSION,
             bound=tuple((task.name, task.node) for task in decisions.bound),

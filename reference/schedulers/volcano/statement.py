@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from reference.schedulers.volcano.session import Session
 
 
-class StepKind(enum.Enum):
+class SessionStepKind(enum.Enum):
     """The kinds of steps in a session."""
 
     OPEN = "open session"
@@ -37,10 +37,10 @@ class StepKind(enum.Enum):
 
 
 @dataclass(slots=True, unsafe_hash=True)  # never changed, but a frozen dataclass is slow to create
-class Step:
+class SessionStep:
     """One step of a session, made by ``action``."""
 
-    kind: StepKind
+    kind: SessionStepKind
     action: str = ""
     job: str = ""
     task: str = ""
@@ -56,15 +56,17 @@ class Step:
 class StepLog:
     """The steps of one session. ``observer`` is called after each."""
 
-    def __init__(self, observer: Callable[[Step], None] | None = None) -> None:
+    def __init__(self, observer: Callable[[SessionStep], None] | None = None) -> None:
         self._observer = observer
-        self.steps: list[Step] = []
+        self.steps: list[SessionStep] = []
         self.action = ""
         """The name of the running action, or "" before the first and after the last."""
 
-    def note(self, kind: StepKind, job: Job | None = None, task: str = "", node: str = "", reason: str = "") -> None:
+    def note(
+        self, kind: SessionStepKind, job: Job | None = None, task: str = "", node: str = "", reason: str = ""
+    ) -> None:
         """Report a step that has just happened."""
-        step = Step(kind, self.action, job.name if job else "", task, node, reason)
+        step = SessionStep(kind, self.action, job.name if job else "", task, node, reason)
         self.steps.append(step)
         if self._observer is not None:
             self._observer(step)
@@ -74,7 +76,7 @@ class StepLog:
 class Operation:
     """``kind`` is ALLOCATE, PIPELINE or EVICT."""
 
-    kind: StepKind
+    kind: SessionStepKind
     task: Task
     node: NodeInfo
 
@@ -90,12 +92,12 @@ class Statement:
         """Allocate idle resources of the node to the task."""
         self.session.decisions.place(task, node, TaskStatus.ALLOCATED)
         self.session.decisions.nominations.pop(task.name, None)
-        self._note(StepKind.ALLOCATE, task, node)
+        self._note(SessionStepKind.ALLOCATE, task, node)
 
     def pipeline(self, task: Task, node: NodeInfo) -> None:
         """Promise the task resources that are being released on the node."""
         self.session.decisions.place(task, node, TaskStatus.PIPELINED)
-        victims = [op.task for op in self.operations if op.kind is StepKind.EVICT]
+        victims = [op.task for op in self.operations if op.kind is SessionStepKind.EVICT]
         for victim in victims:
             self.session.decisions.preemptors[victim.name] = task.job.name, self.session.log.action
         # Upstream publishes the nomination even if the statement is discarded later.
@@ -103,13 +105,13 @@ class Statement:
             self.session.decisions.nominations[task.name] = task, node.name
         else:
             self.session.decisions.nominations.pop(task.name, None)
-        self._note(StepKind.PIPELINE, task, node)
+        self._note(SessionStepKind.PIPELINE, task, node)
 
     def evict(self, task: Task) -> None:
         """Evict a running task. Its resources are releasing until it ends."""
         node = self.session.nodes.by_name[task.node]
         self.session.decisions.set_evicted(task, is_evicted=True)
-        self._note(StepKind.EVICT, task, node)
+        self._note(SessionStepKind.EVICT, task, node)
 
     def discard(self) -> None:
         """Undo everything."""
@@ -130,7 +132,7 @@ class Statement:
         for op in reversed(undone):
             self._undo(op)
         for op in failed:
-            self.session.log.note(StepKind.BIND_FAILED, op.task.job, op.task.name, op.node.name)
+            self.session.log.note(SessionStepKind.BIND_FAILED, op.task.job, op.task.name, op.node.name)
         for op in self.operations:
             if op not in undone:
                 self.session.decisions.carry_out(op.kind, op.task)
@@ -145,19 +147,19 @@ class Statement:
     def recover(self, operations: Sequence[Operation]) -> None:
         """Replay the operations of a discarded statement."""
         for op in operations:
-            if op.kind is StepKind.ALLOCATE:
+            if op.kind is SessionStepKind.ALLOCATE:
                 self.allocate(op.task, op.node)
-            elif op.kind is StepKind.PIPELINE:
+            elif op.kind is SessionStepKind.PIPELINE:
                 self.pipeline(op.task, op.node)
             else:
                 self.evict(op.task)
 
     def _undo(self, op: Operation) -> None:
-        if op.kind is StepKind.EVICT:
+        if op.kind is SessionStepKind.EVICT:
             self.session.decisions.set_evicted(op.task, is_evicted=False)
         else:
             self.session.decisions.unplace(op.task)
 
-    def _note(self, kind: StepKind, task: Task, node: NodeInfo) -> None:
+    def _note(self, kind: SessionStepKind, task: Task, node: NodeInfo) -> None:
         self.operations.append(Operation(kind, task, node))
         self.session.log.note(kind, task.job, task.name, node.name)

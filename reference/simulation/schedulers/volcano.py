@@ -19,14 +19,16 @@ from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
 from reference.schedulers.volcano.installation import installation
 from reference.schedulers.volcano.options import Options
 from reference.schedulers.volcano.snapshot import are_pods_due, with_pod_group
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
 from reference.simulation.schedulers.volcano_network import LiveNetwork
 from reference.simulation.templates import Templates, WorkloadKind
 from reference.simulation.workload import Job
 
-_LOGGED = frozenset({StepKind.ENQUEUE, StepKind.COMMIT, StepKind.DISCARD, StepKind.BACKFILL})
+_LOGGED = frozenset(
+    {SessionStepKind.ENQUEUE, SessionStepKind.COMMIT, SessionStepKind.DISCARD, SessionStepKind.BACKFILL}
+)
 
 
 class VolcanoScheduler:
@@ -191,6 +193,6 @@ class VolcanoScheduler:
         return number
 
 
-def _fields(step: Step) -> dict[str, object]:
+def _fields(step: SessionStep) -> dict[str, object]:
     fields = {"application": step.job, "task": step.task, "node": step.node, "reason": step.reason}
     return {name: value for name, value in fields.items() if value}

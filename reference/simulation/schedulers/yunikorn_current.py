@@ -10,8 +10,9 @@ from reference.cluster.features import Feature
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.yunikorn.current.batch import NAME
-from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
+from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
+from reference.schedulers.yunikorn.current.steps import GangStep, GangStepKind
 from reference.schedulers.yunikorn.current.timers import RESERVATION_TIMEOUT
 from reference.schedulers.yunikorn.options import NodeOrder
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
@@ -82,23 +83,23 @@ class CurrentYuniKornScheduler:
         for step in self.run.steps:
             self._changes += _changes(step)
             self._changed = partition.now
-            if step.kind in (StepKind.SUBMIT, StepKind.RESUMED) and not partition.root.pending.is_zero():
+            if step.kind in (GangStepKind.SUBMIT, GangStepKind.RESUMED) and not partition.root.pending.is_zero():
                 self._looks.append(partition.now + RESERVATION_DELAY_MS + 1)
         self.run.steps.clear()
 
 
-def _changes(step: Step) -> Iterator[Change]:
+def _changes(step: GangStep) -> Iterator[Change]:
     name, pod = step.application, step.pod
     fields = {"application": name, "key": int(pod.key) if pod else 0, "reason": step.reason}
     yield SchedulerEvent(step.kind.value, {key: value for key, value in fields.items() if value})
     match step.kind:
-        case StepKind.ALLOCATION if pod:
+        case GangStepKind.ALLOCATION if pod:
             yield Bound(name, pod.task_group, int(pod.key), pod.node, pod.placeholder)
-        case StepKind.RELEASE if pod:
+        case GangStepKind.RELEASE if pod:
             yield Released(name, int(pod.key), step.reason)
-        case StepKind.REJECT:
+        case GangStepKind.REJECT:
             yield Closed(name, Ending.REJECTED, step.reason)
-        case StepKind.FAILED | StepKind.COMPLETED:  # ignored for a gang that has run
+        case GangStepKind.FAILED | GangStepKind.COMPLETED:  # ignored for a gang that has run
             code = ReasonCode.PLACEHOLDER_TIMEOUT if step.reason == RESERVATION_TIMEOUT else ReasonCode.OTHER
             yield Closed(
                 name, Ending.KILLED, Reason(step.reason or "its placeholders were lost with their nodes", code)

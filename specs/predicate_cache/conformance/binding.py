@@ -19,7 +19,7 @@ from reference.schedulers.volcano.api import JobSpec, PodGroupPhase, Queue, Task
 from reference.schedulers.volcano.events import EventName, Record
 from reference.schedulers.volcano.options import Configuration, Edition, tiers
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from specs._support.walking import Call, Divergence, Report
 from specs.predicate_cache.design import Annotation, Constraint, First, Host, Selection, Template, Workload, cluster
 from specs.predicate_cache.parameters import Edition as SpecEdition
@@ -113,16 +113,20 @@ class Reporter:
         state = observed(self._subject, self._scheduler)
         return [("finish", record.subject), state] if record.event is EventName.DELETE_JOB else [state]
 
-    def of_step(self, step: Step) -> list[Report]:
+    def of_step(self, step: SessionStep) -> list[Report]:
         """Return the actions of a session step, and the state."""
         steps: list[Report] = []
-        if step.kind in (StepKind.ALLOCATE, StepKind.DISCARD):
-            (task,) = [step.task] if step.kind is StepKind.ALLOCATE else self._scheduler.jobs[step.job].fit_errors
+        if step.kind in (SessionStepKind.ALLOCATE, SessionStepKind.DISCARD):
+            (task,) = (
+                [step.task] if step.kind is SessionStepKind.ALLOCATE else self._scheduler.jobs[step.job].fit_errors
+            )
             steps.append(("pop_task", step.job, _template(task)))
             steps += [("check_node", step.job, _template(task), node.name) for node in self._subject.nodes]
-        if step.kind is StepKind.ALLOCATE:
+        if step.kind is SessionStepKind.ALLOCATE:
             steps.append(self._fitting_nodes(self._scheduler.tasks[step.task]))
-        if (call := call_of(step)) and not (self.is_idle and step.kind in (StepKind.OPEN, StepKind.CLOSE)):
+        if (call := call_of(step)) and not (
+            self.is_idle and step.kind in (SessionStepKind.OPEN, SessionStepKind.CLOSE)
+        ):
             steps.append((call[0], *call[1]))
         return [*steps, observed(self._subject, self._scheduler, self.is_idle)]
 
@@ -158,19 +162,19 @@ def _template(task: str) -> str:
     return task.split("/")[1]
 
 
-def call_of(step: Step) -> Call | None:
+def call_of(step: SessionStep) -> Call | None:
     """Return the last action of a session step."""
     match step.kind:
-        case StepKind.OPEN:
+        case SessionStepKind.OPEN:
             return "open_session", ()
-        case StepKind.START:
+        case SessionStepKind.START:
             return None
-        case StepKind.POP:
+        case SessionStepKind.POP:
             return "pop_job", (step.job,)
-        case StepKind.ALLOCATE:
+        case SessionStepKind.ALLOCATE:
             return "allocate", (step.job, _template(step.task), step.node)
-        case StepKind.COMMIT | StepKind.DISCARD:
+        case SessionStepKind.COMMIT | SessionStepKind.DISCARD:
             return step.kind.value, (step.job,)
-        case StepKind.CLOSE:
+        case SessionStepKind.CLOSE:
             return "close_session", ()
     raise Divergence(f"the spec has no step for: {step}")

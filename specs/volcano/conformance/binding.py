@@ -22,7 +22,7 @@ from reference.schedulers.volcano.options import Configuration, Edition, tiers
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.proportion import Proportion
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from specs._support.walking import Call, Report
 from specs.volcano import design as spec
 from specs.volcano.parameters import Edition as SpecEdition
@@ -121,27 +121,27 @@ class SessionReader:
         self._has_failed = False
         self._out: set[Place] = set()
 
-    def read(self, step: Step) -> Call | None:
+    def read(self, step: SessionStep) -> Call | None:
         """Return the call, or None for a step that the spec does not see."""
         place = self._places.get(step.job, ("", "", ""))
         match step.kind:
-            case StepKind.OPEN:
+            case SessionStepKind.OPEN:
                 return "open_session", ()
-            case StepKind.CLOSE:
+            case SessionStepKind.CLOSE:
                 return "close_session", ()
-            case StepKind.POP:
+            case SessionStepKind.POP:
                 if place in self._out:
                     return None
                 self.turn, self._placed, self._has_failed = place, 0, False
                 return "pop_job", place
-            case StepKind.ALLOCATE:
+            case SessionStepKind.ALLOCATE:
                 self._placed += 1
                 return "allocate", place
-            case StepKind.BIND_FAILED:
+            case SessionStepKind.BIND_FAILED:
                 self._has_failed = True
-            case StepKind.COMMIT | StepKind.DISCARD if self.turn is not None:
+            case SessionStepKind.COMMIT | SessionStepKind.DISCARD if self.turn is not None:
                 self.turn = None
-                if step.kind is StepKind.COMMIT and self._placed > 0:
+                if step.kind is SessionStepKind.COMMIT and self._placed > 0:
                     return "commit_fails" if self._has_failed else "commit", place
                 self._out.add(place)
                 return "discard", place
@@ -176,14 +176,14 @@ class Reporter:
                 return [("return_node",), state]
         return [state]
 
-    def of_step(self, step: Step) -> list[Report]:
+    def of_step(self, step: SessionStep) -> list[Report]:
         """Return the action of a session step, and the state."""
-        if step.kind is StepKind.OPEN:
+        if step.kind is SessionStepKind.OPEN:
             self._reader = SessionReader(self._subject)
         call = self._reader.read(step)
         if call is None or self.is_idle:
-            return [] if step.kind is StepKind.BIND_FAILED else [self._state()]  # its commit is under way
-        self._is_over |= step.kind is StepKind.CLOSE
+            return [] if step.kind is SessionStepKind.BIND_FAILED else [self._state()]  # its commit is under way
+        self._is_over |= step.kind is SessionStepKind.CLOSE
         return [(call[0], *call[1]), self._state()]
 
     def _state(self) -> dict[str, Value]:

@@ -1,7 +1,7 @@
 """Spreading over zones gives more ties than a search can try. The proofs still decide the gangs."""
 
 import gangproof
-from gangproof.analysis.opening import Opening
+from gangproof.analysis.first_idle import FirstIdleStates
 from gangproof.analysis.verification.budget import Exhausted
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import gang
@@ -23,7 +23,7 @@ def test_a_search_of_ties_that_runs_out_of_time_leaves_some_for_the_proofs(tmp_p
         job["spec"]["plugins"] = {"svc": []}
         objects.append(job)
     written(tmp_path / "cluster.json", objects)
-    monkeypatch.setattr(Opening, "is_complete", never_ends)
+    monkeypatch.setattr(FirstIdleStates, "is_complete", never_ends)
     report = gangproof.explain_pending(tmp_path / "cluster.json", time_limit=100)
     assert 0 < searched[0] <= 50
     assert report.starting

@@ -125,7 +125,7 @@ def test_a_better_start_keeps_the_causes_from_presolve():
 def test_only_the_tie_break_may_be_unproved_in_a_pass(monkeypatch, capsys, tmp_path, phase, bound, status):
     from gangproof.cli import run
     from solver_placement import Status, solve
-    from solver_placement.comparison import yardstick
+    from solver_placement.comparison import baseline
 
     def out_of_time(*arguments, **options):
         best = solve(*arguments, **options)
@@ -134,7 +134,7 @@ def test_only_the_tie_break_may_be_unproved_in_a_pass(monkeypatch, capsys, tmp_p
 
     (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(two_racks(gang("a", 1)))))
     assert "proved" not in printed(gp.compare(file, "first-fit"))
-    monkeypatch.setattr(yardstick, "solve", out_of_time)
+    monkeypatch.setattr(baseline, "solve", out_of_time)
     assert run(["compare", str(file), "--policy", "first-fit"]) == status
     assert ("Not proved" in capsys.readouterr().out) == bool(status)
     assert run(["compare", str(file), "--policy", "first-fit", "--verbose"]) == status

@@ -11,7 +11,7 @@ from gangproof.cli import run
 from gangproof.placements.compare.answer.table import placement_table
 from reference.cluster import Caveat, RunningPod
 from reference.manifests import to_native
-from solver_placement.comparison import yardstick
+from solver_placement.comparison import baseline
 from tests.helpers.paths import ROOT
 
 QUEUES = gp.QueueTree(gp.Queue("root", children=(gp.Queue("root.a"),)))
@@ -51,14 +51,14 @@ def test_two_losses_with_many_caveats_fit_a_screen(tmp_path, capsys):
 
 
 def test_the_same_placement_has_the_same_gap(monkeypatch):
-    solve = yardstick.solve
+    solve = baseline.solve
 
     def out_of_time(*arguments, **options):
         best = solve(*arguments, **options)
         high, low, nodes = best.phases
         return replace(best, phases=(high, replace(low, bound=2), nodes), bound=3)
 
-    monkeypatch.setattr(yardstick, "solve", out_of_time)
+    monkeypatch.setattr(baseline, "solve", out_of_time)
     cluster = cluster_of(2, gang("high", 1, 8, priority=1), gang("low", 1, 8), gang("late", 1, 8))
     policy, best = placement_table(gp.compare(cluster, "kubernetes", witness=False, regrets=False)).rows
     assert policy[1:] == best[1:]

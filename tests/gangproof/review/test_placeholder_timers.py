@@ -8,7 +8,7 @@ import yaml
 from gangproof import explain_pending
 from gangproof.analysis.editing.steps import restart
 from gangproof.analysis.verification import Question, verify
-from gangproof.systems.remedies.setting import Change, Risk
+from gangproof.systems.remedies.setting import Risk, SettingChange
 from gangproof.systems.yunikorn.remedies import YuniKornRemedies
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import node, obj, written, yunikorn_pod
@@ -78,5 +78,5 @@ def test_a_restart_takes_the_age_off_the_timeout(tmp_path, status, seconds, expe
 def test_no_fix_restarts_the_scheduler_beside_a_gang_with_no_time_left(tmp_path, created, is_refused):
     gangs = [gang("a", "a", created=f"2026-01-31T{created}Z"), gang("b", "a", created="2026-01-31T13:00:00Z")]
     cluster = load(written(tmp_path / "c.json", [node(2), configuration(), *gangs])).cluster
-    change = Change("restart", Risk.CAUSE, steps=restart("yunikorn-scheduler", "default"))
+    change = SettingChange("restart", Risk.CAUSE, steps=restart("yunikorn-scheduler", "default"))
     assert bool(YuniKornRemedies.side_effect(cluster, cluster, [change])) is is_refused

@@ -14,7 +14,7 @@ from hypothesis import given, settings
 from gangproof.cli import run
 from gangproof.placements.wording.amounts import show_amount
 from gangproof.review.actions import actions
-from gangproof.review.build import Budget, build, review
+from gangproof.review.build import ReviewLimits, build, review
 from gangproof.review.difference import changes
 from gangproof.review.page import render
 from gangproof.review.pictures import node_pictures
@@ -137,7 +137,7 @@ def test_raising_a_quota_is_no_regression() -> None:
 
 @pytest.mark.extended
 def test_an_undecided_check_is_neither_a_pass_nor_a_regression() -> None:
-    before = build(with_quota(4), budget=Budget(max_states=0))
+    before = build(with_quota(4), budget=ReviewLimits(max_states=0))
     assert (before.checks[0].outcome, before.decided) == (Outcome.UNKNOWN, False)
     assert changes(before, build(with_quota(4))).regressions == ()
 

@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from gangproof.analysis.profiles.registry import SYSTEMS
 from gangproof.cli import run
 from gangproof.review.advisories import advisories
-from gangproof.review.build import Budget, build, review
+from gangproof.review.build import ReviewLimits, build, review
 from gangproof.review.difference import changes
 from gangproof.review.page import render
 from gangproof.review.placing import place
@@ -214,7 +214,7 @@ def test_a_launcher_file_without_demand(tmp_path: Path) -> None:
 def test_any_cluster_gets_a_page_under_any_system(cluster: Cluster) -> None:
     for system in System:
         if system is not System.RAY:
-            found = build(Subject(cluster, "any", system), budget=Budget(max_states=20_000, place_seconds=2))
+            found = build(Subject(cluster, "any", system), budget=ReviewLimits(max_states=20_000, place_seconds=2))
             validator("review").validate(review_json(found))
             assert found.placed.refusals == ()
             assert found.checks or "NOT CHECKED" in render(found)

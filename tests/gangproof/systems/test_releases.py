@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 import gangproof
-from gangproof.analysis.profiles.releases import Difference, Effect
+from gangproof.analysis.profiles.releases import Difference, ReleaseEffect
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.review.advisories import advisories
 from gangproof.review.subject import read
@@ -252,7 +252,7 @@ def test_advisories_depend_on_the_release(load, tmp_path):
     [("0.16.9", True), ("0.17.5", True), ("0.17.6", False), ("0.18.1", True), ("0.18.2", False), ("0.20.0", False)],
 )
 def test_a_fix_counts_on_its_own_branch_and_after_the_last(tag, applies):
-    difference = Difference("", "", ("0.17.6", "0.18.2", "0.19.0"), Effect.BLOCKS, lambda now: ())
+    difference = Difference("", "", ("0.17.6", "0.18.2", "0.19.0"), ReleaseEffect.BLOCKS, lambda now: ())
     assert difference.applies_to(version_of(tag)) is applies
 
 

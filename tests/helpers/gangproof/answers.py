@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from gangproof.output.answer import Answer, without_notices
+from gangproof.output.answer import Answer, without_warnings
 from gangproof.output.json_views import plain
 from gangproof.output.text import to_text
 from gangproof.review.build import Review
@@ -13,7 +13,7 @@ from gangproof.review.result import Reviewed
 
 def printed(result: Answer, **options: Any) -> str:
     """Return what the command prints on standard output."""
-    return to_text(without_notices(result, **options))
+    return to_text(without_warnings(result, **options))
 
 
 def review_text(review: Review, *, verbose: bool = False) -> str:

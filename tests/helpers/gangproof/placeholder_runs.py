@@ -14,8 +14,9 @@ from dataclasses import replace
 from reference.cluster import NOTHING, Cluster, GangStyle, Node, TaskGroup
 from reference.schedulers.yunikorn.current import waiting_asks
 from reference.schedulers.yunikorn.current.cycle import try_preempting
-from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
+from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS, start
+from reference.schedulers.yunikorn.current.steps import GangStepKind
 from tests.helpers.gangproof.exhaustive_runs import MINIMUM, Job, Pod, Runs, State, amount, limits, minus
 
 AGE_TO_RESERVE = 2001
@@ -259,7 +260,7 @@ def restore(run: Gangs, jobs: tuple[Job, ...], reservations: frozenset[Pod]) -> 
 def read_job(run: Gangs, job: Job) -> tuple[Job, list[str]]:
     """A gang that loses a placeholder goes on pod by pod."""
     gang = run.gangs[job.name]
-    steps = (step for step in run.steps if step.kind is StepKind.RELEASE and step.application == job.name)
+    steps = (step for step in run.steps if step.kind is GangStepKind.RELEASE and step.application == job.name)
     lost = [step.pod.task_group for step in steps if step.reason == "preempted"]
     pods = tuple(Pod(job.name, pod.task_group, pod.node) for pod in gang.bound.values())
     waiting = minus((*job.waiting, *(pod.group for pod in job.pods)), (*lost, *(pod.group for pod in pods)))

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from reference.cluster import Application, RunningPod
-from reference.schedulers.yunikorn.current.steps import StepKind
+from reference.schedulers.yunikorn.current.steps import GangStepKind
 from tests.helpers.solver_placement.brute_force_losses import pack, within_quotas
 
 
@@ -116,15 +116,15 @@ def of_current_yunikorn(run):
     """After each series of timeouts, the gangs that are left are tried in order. Those that resume ask last."""
     rounds = [[]]
     for step in run.log:
-        if step.kind is StepKind.TIMEOUT and rounds[-1][-1].kind is not StepKind.TIMEOUT:
+        if step.kind is GangStepKind.TIMEOUT and rounds[-1][-1].kind is not GangStepKind.TIMEOUT:
             rounds.append([])
         rounds[-1].append(step)
-    shut_out = behind_reservations(run, gangs_with(StepKind.FAILED, run.log))
+    shut_out = behind_reservations(run, gangs_with(GangStepKind.FAILED, run.log))
     pods = Counter()
     failed = set()
     for number, steps in enumerate(rounds):
-        failed |= gangs_with(StepKind.FAILED, steps)
-        resumed = gangs_with(StepKind.RESUMED, steps)
+        failed |= gangs_with(GangStepKind.FAILED, steps)
+        resumed = gangs_with(GangStepKind.RESUMED, steps)
         pods = Counter({key: count for key, count in pods.items() if key[0] not in failed | resumed})
         earlier = []
         for gang in sorted(in_order(run.cluster), key=lambda gang: gang.name in resumed):
@@ -134,7 +134,7 @@ def of_current_yunikorn(run):
                 delayed = [app for app in earlier if app.name in run.placement.admitted and app not in turn.started]
                 yield turn._replace(delayed=delayed, is_allowed=number == 0 or gang.name not in shut_out)
             earlier.append(gang)
-            own = (step for step in steps if step.kind is StepKind.ALLOCATION and step.application == gang.name)
+            own = (step for step in steps if step.kind is GangStepKind.ALLOCATION and step.application == gang.name)
             pods.update((gang.name, step.pod.task_group) for step in own)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from model.language import Machine
 from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from specs.predicate_cache.conformance.binding import Reporter, Subject
 from tests.helpers.specs.sessions import SessionFollower
 
@@ -21,8 +21,8 @@ class Follower(SessionFollower[Subject, Scheduler]):
         """Take the action of an event between sessions."""
         self._judge(record, self._reporter.of_record(record))
 
-    def step(self, step: Step) -> None:
+    def step(self, step: SessionStep) -> None:
         """Take the actions of a session step."""
-        if step.kind is StepKind.OPEN:
+        if step.kind is SessionStepKind.OPEN:
             self._reporter.is_idle = not self.is_enabled(("open_session", ()))
         self._judge(step, self._reporter.of_step(step))

@@ -25,11 +25,11 @@ from reference.schedulers import schedule
 from reference.validate import validate
 from solver_placement import Solution, solve
 from solver_placement.answer import Unsound
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.compare import compare
 from solver_placement.comparison.most_gangs import with_most_gangs
 from solver_placement.comparison.shrink import passes, without_idle_queues
 from solver_placement.comparison.witness import Search, find_witness, weight_of
-from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.objectives.amount import with_resource
 from tests.helpers.reference.strategies import clusters
 from tests.helpers.samples import example_count
@@ -174,7 +174,7 @@ def test_every_solver_result_is_validated(monkeypatch: pytest.MonkeyPatch) -> No
 
 
 def test_a_good_placement_above_the_bound_is_a_fault_of_the_solver(monkeypatch: pytest.MonkeyPatch) -> None:
-    module = sys.modules["solver_placement.comparison.yardstick"]
+    module = sys.modules["solver_placement.comparison.baseline"]
 
     def too_low(*arguments: object, **options: object) -> Solution:
         found = solve(*arguments, **options)  # type: ignore[arg-type]
@@ -188,13 +188,13 @@ def test_a_good_placement_above_the_bound_is_a_fault_of_the_solver(monkeypatch: 
 
 def test_a_limit_of_0_leaves_the_tie_break_no_time(monkeypatch: pytest.MonkeyPatch) -> None:
     limits = []
-    plain_solve = Yardstick.solve
+    plain_solve = Baseline.solve
 
     def recording(self, starts, *, time_limit, **options):
         limits.append(time_limit)
         return plain_solve(self, starts, time_limit=time_limit, **options)
 
-    monkeypatch.setattr(Yardstick, "solve", recording)
-    yardstick = Yardstick(crowded(), yunikorn(crowded()), with_resource(("amount", "nodes"), crowded(), None))
-    assert not with_most_gangs(yardstick, [yardstick], time_limit=30, tie_break_limit=0).refusals
+    monkeypatch.setattr(Baseline, "solve", recording)
+    baseline = Baseline(crowded(), yunikorn(crowded()), with_resource(("amount", "nodes"), crowded(), None))
+    assert not with_most_gangs(baseline, [baseline], time_limit=30, tie_break_limit=0).refusals
     assert limits == [30, 0]

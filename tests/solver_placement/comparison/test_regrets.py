@@ -9,8 +9,8 @@ from hypothesis import given, settings
 import gangproof as gp
 from reference.cluster import RunningPod
 from reference.strategies.contended import contended_clusters
+from solver_placement.comparison.baseline import Baseline
 from solver_placement.comparison.regrets import Mistake, find_regrets, order_of_submission
-from solver_placement.comparison.yardstick import Yardstick
 from tests.helpers.samples import example_count
 from tests.test_greedy_against_optimal import plain_optimum
 
@@ -93,8 +93,8 @@ def test_the_kind_of_mistake_is_named(policy, capacities, sizes, expected):
 
 def test_without_time_the_gap_is_unexplained():
     cluster = cluster_of((4, 2), gangs(2, 4, 4, 4))
-    yardstick = Yardstick(cluster, gp.Placement((), ()), ("admission",))
-    regrets = find_regrets(yardstick, yardstick.solve(), order_of_submission(cluster), deadline=0)
+    baseline = Baseline(cluster, gp.Placement((), ()), ("admission",))
+    regrets = find_regrets(baseline, baseline.solve(), order_of_submission(cluster), deadline=0)
     assert (regrets.found, regrets.unexplained) == ((), 2)
 
 

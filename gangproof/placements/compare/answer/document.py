@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from gangproof.output.answer import first_that_fits
+from gangproof.output.diagnostics import likely_mistakes_of, other_warnings
 from gangproof.output.document import Block, Details, Heading, Headline, Lines
-from gangproof.output.notices import likely_mistakes_of, other_warnings
 from gangproof.output.text import to_text
 from gangproof.placements.compare.answer.details import GAP, WEIGHT, details, new_pods
 from gangproof.placements.compare.answer.metrics import compaction_table

@@ -31,7 +31,7 @@ class Setting(NamedTuple):
     """Such as "starts train and displaces none."."""
 
 
-class Change(NamedTuple):
+class Recommendation(NamedTuple):
     """Something to do. ``option`` makes gangproof run it."""
 
     text: str
@@ -48,7 +48,7 @@ class Finding:
 
     lost: list[str] = field(default_factory=list)
     why: list[str] = field(default_factory=list)
-    changes: list[Change] = field(default_factory=list)
+    changes: list[Recommendation] = field(default_factory=list)
     decision: Regret | None = None
     """The decision that ``why`` blames."""
 
@@ -56,11 +56,11 @@ class Finding:
         decision = self.decision or other.decision
         return Finding(self.lost + other.lost, self.why + other.why, self.changes + other.changes, decision)
 
-    def sections(self) -> Iterator[tuple[str, list[Change]]]:
+    def sections(self) -> Iterator[tuple[str, list[Recommendation]]]:
         """Yield each heading with its paragraphs."""
         for heading, sentences in (("What is lost", self.lost), ("Why", self.why)):
             if sentences:
-                yield heading, [Change(" ".join(sentences))]
+                yield heading, [Recommendation(" ".join(sentences))]
         if self.changes:
             yield "What to change", self.changes
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
+from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject, verb
 from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, answer, worth_an_answer
 from gangproof.placements.compare.record import Compared
 from gangproof.placements.wording.amounts import amount_text
@@ -90,17 +90,17 @@ def _merged(alike: Sequence[tuple[PolicyResult, Finding]], *, is_whole: bool) ->
         why = [f"Under {first.name}, {why[0]}", *why[1:]]
     changes = list(_merged_changes(alike))
     if not is_whole and (more := changes[_MAX_CHANGES:]):
-        changes[_MAX_CHANGES:] = [Change(f"--verbose has {counted(len(more), 'more change')}.")]
+        changes[_MAX_CHANGES:] = [Recommendation(f"--verbose has {counted(len(more), 'more change')}.")]
     return Finding(finding.lost, why, changes, finding.decision)
 
 
-def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[Change]:
+def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[Recommendation]:
     """Yield each change once, with its policies. If all have the same effect, that comes once at the end.
 
     "A. On this input, that starts train." and "B. On this input, that starts train." become "A.", "B." and
     "On this input, each setting starts train."
     """
-    options: dict[Change, dict[str, str]] = {}  # by the change without its option, and by policy
+    options: dict[Recommendation, dict[str, str]] = {}  # by the change without its option, and by policy
     for result, finding in alike:
         for change in finding.changes:
             options.setdefault(change._replace(option=""), {})[result.name] = change.option
@@ -112,7 +112,7 @@ def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[C
             continue
         who = f"{series(own, _MAX_NAMES)}: " * (len(own) < len(alike))
         shown = change.setting.instruction if common_effect and change.setting else change.text
-        yield Change(who + shown, " ".join(filter(None, own.values())))
+        yield Recommendation(who + shown, " ".join(filter(None, own.values())))
     if common_effect:
         condition, effect = common_effect
-        yield Change(f"{condition} each setting {effect}")
+        yield Recommendation(f"{condition} each setting {effect}")

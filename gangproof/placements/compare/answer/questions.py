@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
+from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject, verb
 from gangproof.placements.compare.answer.gap import (
     doubt_text,
     extra_nodes_text,
@@ -94,12 +94,14 @@ def _by_own_fault(subject: Subject, losses: Losses) -> Finding | None:
     # A gang of unequal pods can fail by packing alone, even as the first.
     is_easy = any(len(gang.task_groups) == 1 for gang in subject.cluster.applications if gang.name in gangs)
     if is_easy and is_external(subject.compared.runs[result.name].policy) and not result.placement.assignments:
-        return Finding([lost], ["The policy starts no gang at all."], [Change(nothing_placed_hint(subject.cluster))])
+        return Finding(
+            [lost], ["The policy starts no gang at all."], [Recommendation(nothing_placed_hint(subject.cluster))]
+        )
     cached = [gang for gang in gangs if cause_of(result.placement.pending[gang]) is ReasonCode.PREDICATE_CACHE]
     if not cached:
         return None
     why = [subject.reason(cached[0])]
-    changes = [Change(_AVOID_THE_CACHE)]
+    changes = [Recommendation(_AVOID_THE_CACHE)]
     if len(cached) < len(gangs):
         changes += _setting(subject, losses)
         for gang, decision in losses.decisions.items():
@@ -133,7 +135,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
     if not (changes or subject.result.stranding):
         has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
         choice = "cards or nodes" if has_cards else "nodes"
-        changes = [Change(f"The choice of {choice}. No setting is known for this policy.", needs_own_code=True)]
+        changes = [Recommendation(f"The choice of {choice}. No setting is known for this policy.", needs_own_code=True)]
     return Finding(lost, why, changes, next(iter(losses.decisions.values()), None))
 
 
@@ -169,7 +171,7 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
     changes = list(_setting(subject, losses))
     if losses.order_price and losses.order_price.value:
         price = f"Some gangs that {result.name} starts would then have to wait."
-        changes.append(Change(f"The order of the gangs, or the fair shares. {price}"))
+        changes.append(Recommendation(f"The order of the gangs, or the fair shares. {price}"))
     return Finding([f"{lost}."], why or list(map(subject.reason, gained[:1])), changes, next(iter(regrets), None))
 
 
@@ -205,7 +207,7 @@ def _why_it_waits(subject: Subject, gang: str) -> list[str]:
     return [deficit_text(subject, gang, deficit), *[subject.reason(gang)] * has_own_words]
 
 
-def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
+def _moves_of_optimum(subject: Subject) -> Iterator[Recommendation]:
     """The optimum ignores the policy's order and rules, so its moves help only a gang that lacks nodes."""
     comparison = subject.compared.comparison
     if (moves := comparison.moves) is None or subject.result is not comparison.policies[0]:
@@ -213,12 +215,12 @@ def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
     pending = subject.result.placement.pending
     if gangs := [gang for gang in moves.gangs if cause_of(pending.get(gang, "")) in NO_ROOM]:
         if subject.compared.is_of_slurm:
-            yield Change(requeue_text(subject, moves.moves, gangs))
+            yield Recommendation(requeue_text(subject, moves.moves, gangs))
             return
         room = f"{counted(moves.pods, 'move')} of running pods would make room for {subject.names(gangs)}"
         can_ask = not (subject.compared.is_of_table or subject.is_view)
         steps = " `gangproof what-if --gang NAME --moves` looks for steps." if can_ask else ""
-        yield Change(f"{room}.{steps}")
+        yield Recommendation(f"{room}.{steps}")
 
 
 def _hidden_limit(subject: Subject, gang: str) -> list[str]:
@@ -244,17 +246,17 @@ def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
     return f"All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."
 
 
-def _setting(subject: Subject, losses: Losses) -> Iterator[Change]:
+def _setting(subject: Subject, losses: Losses) -> Iterator[Recommendation]:
     trials = subject.compared.settings.get(subject.result.name)
     if trials and (change := setting_change(subject, trials, losses.packing.resource)):
         yield change
 
 
-def _setting_or_hint(subject: Subject, losses: Losses) -> list[Change]:
+def _setting_or_hint(subject: Subject, losses: Losses) -> list[Recommendation]:
     changes = list(_setting(subject, losses))
     if subject.compared.is_of_table or any(change.option for change in changes):
         return changes
-    return [Change(" ".join([*(change.text for change in changes), _EXPLAIN_PENDING]))]
+    return [Recommendation(" ".join([*(change.text for change in changes), _EXPLAIN_PENDING]))]
 
 
 def _no_packing_loss(losses: Losses) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 
-from gangproof.placements.compare.answer.finding import Change, Setting, Subject, verb
+from gangproof.placements.compare.answer.finding import Recommendation, Setting, Subject, verb
 from gangproof.placements.compare.helpful_setting import HelpfulSetting, SettingTrials
 from gangproof.placements.compare.pod_replay import PodReplay, ReplayedSetting
 from gangproof.placements.wording.amounts import amount_text
@@ -21,7 +21,7 @@ from solver_placement.disruption import was_placed
 _REPLAY = "a replay of the running pods"
 
 
-def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
+def replay_change(subject: Subject, replay: PodReplay) -> Recommendation | None:
     """A replay does not know the jobs that have ended, so no gain is promised."""
     if setting := replay.setting:
         opening = f"With ties broken {subject.tie_rule}, that" if _rests_on_names(setting) else "That"
@@ -31,20 +31,22 @@ def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
         if any(pod.is_pinned and was_placed(pod) and pod.origin != UNLISTED for pod in pods):
             sentences.append("The replay assumes that their volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
-        return Change(
+        return Recommendation(
             " ".join(sentences) + ("" if subject.brief else _untried(subject, replay.untried)), _option(setting.policy)
         )
     if schedulers := _other_schedulers(subject):
-        return Change(
+        return Recommendation(
             f"Pods that are in the way were placed by {series(schedulers, 2)}, so look at the settings there."
         )
     if replay.tried:
-        return Change(f"No setting helps in {_REPLAY} ({len(replay.tried)} tried).{_untried(subject, replay.untried)}")
+        return Recommendation(
+            f"No setting helps in {_REPLAY} ({len(replay.tried)} tried).{_untried(subject, replay.untried)}"
+        )
     if replay.untried:
-        return Change(f"There was no time to try a setting in {_REPLAY}; raise {subject.time_limit}.")
+        return Recommendation(f"There was no time to try a setting in {_REPLAY}; raise {subject.time_limit}.")
     if replay.started_anyway:
         gangs = f"{subject.names(replay.started_anyway)} {verb(replay.started_anyway, 'start')}"
-        return Change(f"No setting is advised, because {gangs} without one in {_REPLAY}.")
+        return Recommendation(f"No setting is advised, because {gangs} without one in {_REPLAY}.")
     return None
 
 
@@ -67,20 +69,20 @@ def _other_schedulers(subject: Subject) -> list[str]:
     return sorted("kube-scheduler" if name == DEFAULT_SCHEDULER else name for name in names)
 
 
-def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Change | None:
+def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Recommendation | None:
     """Return the best setting for the waiting gangs with all its effects, or why there is none."""
     untried = _untried(subject, trials.untried)
     if (best := trials.best) is None:
         if trials.tried:
-            return Change(f"No placement setting helps ({len(trials.tried)} tried).{untried}")
+            return Recommendation(f"No placement setting helps ({len(trials.tried)} tried).{untried}")
         if trials.untried:
-            return Change(f"There was no time to try a placement setting; raise {subject.time_limit}.")
+            return Recommendation(f"There was no time to try a placement setting; raise {subject.time_limit}.")
         return None
     if best.displaced and best.gain <= 0:
-        return Change(f"No placement setting is advised: the best displaces as much as it starts.{untried}")
+        return Recommendation(f"No placement setting is advised: the best displaces as much as it starts.{untried}")
     if best.starts_fewer_gangs:
         effect = f"starts {subject.names(best.started)}, but displaces {counted(len(best.displaced), 'gang')}"
-        return Change(f"No placement setting is advised: the best {effect}.{untried}")
+        return Recommendation(f"No placement setting is advised: the best {effect}.{untried}")
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
     condition = f"On this input with ties broken {subject.tie_rule}," if _rests_on_names(best) else "On this input,"
@@ -93,12 +95,12 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Ch
         )
     effect = " ".join([f"{effect}.", *_tie_sentences(subject, best)]) + ("" if subject.brief else untried)
     if stated == best.policy:
-        return Change(f"{condition} the same setting {effect}")
+        return Recommendation(f"{condition} the same setting {effect}")
     if stated and subject.brief:
-        return Change(f"{condition} the setting below (see --verbose) {effect}", _option(best.policy))
+        return Recommendation(f"{condition} the setting below (see --verbose) {effect}", _option(best.policy))
     instruction = f"{capitalised(best.text)}."
     text = f"{instruction} {condition} that {effect}"
-    return Change(text, _option(best.policy), Setting(instruction, condition, effect))
+    return Recommendation(text, _option(best.policy), Setting(instruction, condition, effect))
 
 
 def _harms(subject: Subject, setting: HelpfulSetting) -> Iterator[str]:

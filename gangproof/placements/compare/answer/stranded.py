@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from gangproof.placements.compare.answer.finding import Change, Finding, Subject
+from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject
 from gangproof.placements.compare.answer.moves import plan_text
 from gangproof.placements.compare.answer.settings import replay_change
 from gangproof.placements.wording.amounts import amount_text, resource_noun
@@ -43,7 +43,7 @@ def stranded_finding(subject: Subject, stranding: Stranding) -> Finding:
     lost = [f"{gang} waits for {needed} with {idle} idle{when}, because running pods {cause}."]
     if others:
         lost.append(f"So {'do' if others[1:] else 'does'} {subject.names(others)}.")
-    changes = [Change(_moves_text(subject, stranding))]
+    changes = [Recommendation(_moves_text(subject, stranding))]
     if (replay := subject.compared.replays.get(subject.result.name)) and (change := replay_change(subject, replay)):
         changes.append(change)
     shortage = stranding.shortage

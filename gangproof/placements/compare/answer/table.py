@@ -18,9 +18,9 @@ from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.runtime.english import counted
 from reference.cluster import Cluster, Placement
 from solver_placement.answer import Phase, Solution
+from solver_placement.comparison.baseline import ObjectiveGap
 from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.results import PolicyResult
-from solver_placement.comparison.yardstick import ObjectiveGap
 from solver_placement.objectives.amount import AMOUNT, counted_resource
 
 _MANY_POLICIES: Final = 8

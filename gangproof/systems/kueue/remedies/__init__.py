@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 
 from gangproof.analysis.editing.edits import assign, delete, remove
-from gangproof.analysis.editing.steps import Phase, Step, kubectl, merge, target
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep, kubectl, merge, target
 from gangproof.analysis.editing.work import mappings
 from gangproof.analysis.verification.results import Question
 from gangproof.systems.kueue import admission_rules
@@ -16,7 +16,7 @@ from gangproof.systems.kueue.remedies import holds, placement, preemption, quota
 from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, quotas_of, requested_resources
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.scope import is_small
-from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting, priced
+from gangproof.systems.remedies.setting import Remedy, Risk, Setting, SettingChange, priced
 from reference.cluster import Application, Cluster, ReasonCode, TaskGroup, total
 from reference.cluster.amounts import resource_name
 from reference.cluster.settings.kueue import KueueSettings
@@ -159,20 +159,20 @@ class KueueRemedies(Remedies):
         price = "Kueue admits no Workload in any queue while the pods of another are not ready"
         return (priced(each, price) for each in block_admission(self.scope))
 
-    def for_ordinary_pods(self) -> Iterator[Change]:
+    def for_ordinary_pods(self) -> Iterator[SettingChange]:
         """Yield one change that covers what the gangs request."""
         return quotas.all_covered(self._objects)
 
-    def against_doubt(self) -> Iterator[Change]:
+    def against_doubt(self) -> Iterator[SettingChange]:
         """With a Topology, Kueue may not retry a Workload when one of another cohort ends. See ../retries.py."""
         if any(flavor.levels for gang in self.scope.gangs for flavor in self._objects.flavors(gang)):
             yield from (setting.at(1) for setting in quotas.shared_cohort(self._objects, lends=False))
 
-    def against_loop(self) -> Iterator[Change]:
+    def against_loop(self) -> Iterator[SettingChange]:
         """Yield stricter policies of preemption."""
         return preemption.stricter_policies(self._objects)
 
-    def restart(self, gang: str) -> Change | None:
+    def restart(self, gang: str) -> SettingChange | None:
         """Requeue a Workload. A lower quota or a changed flavor does not reach one that is admitted."""
         work = self.scope.work(gang)
         workload = work.group
@@ -191,14 +191,14 @@ class KueueRemedies(Remedies):
                     value = section(pod_set, "template", "spec").mapping().get(key)
                     effects.append(assign(template.spec, key, value) if value else remove(template.spec, key))
         steps = (
-            merge(Phase.STOP, workload, {"spec": {"active": False}}),
-            kubectl(Phase.WAIT, "wait", *target(workload), "--for=condition=QuotaReserved=False", "--timeout=10m"),
-            Step(Phase.WAIT, ("sleep", str(self.seconds_to_forget))),
-            merge(Phase.START, workload, {"spec": {"active": True}}),
+            merge(ApplyPhase.STOP, workload, {"spec": {"active": False}}),
+            kubectl(ApplyPhase.WAIT, "wait", *target(workload), "--for=condition=QuotaReserved=False", "--timeout=10m"),
+            ApplyStep(ApplyPhase.WAIT, ("sleep", str(self.seconds_to_forget))),
+            merge(ApplyPhase.START, workload, {"spec": {"active": True}}),
         )
         text = f"requeue Workload {workload.full_name}"
         evicts = (gang,) if work.running else ()
-        return Change(text, Risk.WORKLOAD, steps=steps, effects=tuple(effects), evicts=evicts, requeues=(work,))
+        return SettingChange(text, Risk.WORKLOAD, steps=steps, effects=tuple(effects), evicts=evicts, requeues=(work,))
 
     def untried(self) -> Iterator[str]:
         """A Topology is the usual remedy for gangs that get quota but no nodes."""

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from gangproof.analysis.editing.edits import assign, remove
 from gangproof.systems.kueue.remedies.objects import KueueObjects, activated
 from gangproof.systems.remedies.namespaces import selected_by
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of, switch
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of, switch
 from reference.cluster import ReasonCode
 from reference.errors import sample
 from reference.manifests.core.templates import section, text_at
@@ -27,7 +27,7 @@ def stop_policies(kueue: KueueObjects) -> Iterator[Setting]:
         if text_at(each.spec, "stopPolicy") not in ("", "None"):
             text = f"set stopPolicy of {each.kind} {each.display_name} to None"
             yield one_of(
-                Change(text, Risk.CAUSE, (assign(each.spec, "stopPolicy", "None"),), effects=(activated(each),))
+                SettingChange(text, Risk.CAUSE, (assign(each.spec, "stopPolicy", "None"),), effects=(activated(each),))
             )
 
 
@@ -46,7 +46,7 @@ def admission_checks(kueue: KueueObjects) -> Iterator[Setting]:
                 kept = [each.value for name, each in checks.items() if name not in faulty]
                 edit = assign(holder, "admissionChecks", kept) if kept else remove(queue.spec, key)
                 text = f"remove admission check {sample(faulty)}, which is not active, from ClusterQueue {queue.name}"
-                yield one_of(Change(text, Risk.LIMIT, (edit,), effects=(activated(queue),)))
+                yield one_of(SettingChange(text, Risk.LIMIT, (edit,), effects=(activated(queue),)))
 
 
 def inactive_workloads(kueue: KueueObjects) -> Iterator[Setting]:
@@ -55,7 +55,7 @@ def inactive_workloads(kueue: KueueObjects) -> Iterator[Setting]:
         if (own := kueue.scope.work(gang.name).group) and own.spec.mapping().get("active") is False:
             effects = () if own.status.get("admission") else (remove(own.field, "status"),)
             edit = assign(own.spec, "active", True)
-            yield one_of(Change(f"activate Workload {own.full_name}", Risk.CAUSE, (edit,), effects=effects))
+            yield one_of(SettingChange(f"activate Workload {own.full_name}", Risk.CAUSE, (edit,), effects=effects))
 
 
 def namespace_selectors(kueue: KueueObjects) -> Iterator[Setting]:

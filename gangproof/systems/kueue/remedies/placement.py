@@ -6,13 +6,13 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from gangproof.analysis.editing.edits import END, Edit, assign, remove
-from gangproof.analysis.editing.steps import Phase, create, kubectl, merge, target
+from gangproof.analysis.editing.steps import ApplyPhase, create, kubectl, merge, target
 from gangproof.analysis.slots import slots
 from gangproof.runtime.english import plural
 from gangproof.systems.kueue.remedies.objects import KueueObjects, has_flavor
 from gangproof.systems.remedies.nodes import HOSTNAME
 from gangproof.systems.remedies.pods import blocking_taints, closest, toleration
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of, switch
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of, switch
 from reference.cluster import Application, Node, ReasonCode, TaskGroup
 from reference.errors import sample
 from reference.manifests.core.objects import Object
@@ -39,8 +39,8 @@ def topology_awareness(kueue: KueueObjects) -> Iterator[Setting]:
     topology = f"Topology {known}" if known else f"a new Topology {_BY_HOST}"
     text = f"turn on topology-aware scheduling in {shown}, with {topology}, which cannot be undone"
     new = () if known else (kueue.manifest("Topology", _BY_HOST, spec=spec),)
-    added, steps = tuple(map(scope.source.addition, new)), tuple(create(Phase.CREATE, each) for each in new)
-    yield one_of(Change(text, Risk.SCHEDULER, tuple(edits), added, steps))
+    added, steps = tuple(map(scope.source.addition, new)), tuple(create(ApplyPhase.CREATE, each) for each in new)
+    yield one_of(SettingChange(text, Risk.SCHEDULER, tuple(edits), added, steps))
 
 
 def lacking_for_topology(kueue: KueueObjects) -> str:
@@ -90,12 +90,12 @@ def host_levels(kueue: KueueObjects) -> Iterator[Setting]:
         manifest = kueue.manifest("Topology", each.name, spec=spec)
         # Its levels are immutable, and a finalizer keeps it while a flavor names it.
         steps = (
-            kubectl(Phase.CREATE, "delete", *target(each), "--wait=false"),
-            merge(Phase.CREATE, each, {"metadata": {"finalizers": None}}),
-            create(Phase.CREATE, manifest),
+            kubectl(ApplyPhase.CREATE, "delete", *target(each), "--wait=false"),
+            merge(ApplyPhase.CREATE, each, {"metadata": {"finalizers": None}}),
+            create(ApplyPhase.CREATE, manifest),
         )
         text = f"replace Topology {each.name} with one that ends with {HOSTNAME}"
-        yield one_of(Change(text, Risk.SCHEDULER, steps=steps, effects=(assign(each.field, "spec", spec),)))
+        yield one_of(SettingChange(text, Risk.SCHEDULER, steps=steps, effects=(assign(each.field, "spec", spec),)))
 
 
 def preferred_topologies(kueue: KueueObjects) -> Iterator[Setting]:

@@ -7,7 +7,7 @@ from gangproof.analysis.editing.edits import Edit, assign, remove
 from gangproof.runtime.english import plural
 from gangproof.systems.kueue.loop_changes import PREEMPTION_LIMITS
 from gangproof.systems.kueue.remedies.objects import KueueObjects
-from gangproof.systems.remedies.setting import Change, Risk
+from gangproof.systems.remedies.setting import Risk, SettingChange
 from reference.cluster.settings.kueue import QueueSpec
 from reference.errors import sample
 from reference.manifests.core.objects import Object
@@ -15,7 +15,7 @@ from reference.manifests.core.objects import Object
 _PRICE: Final = "a gang can take its resources back in fewer cases"
 
 
-def stricter_policies(kueue: KueueObjects) -> Iterator[Change]:
+def stricter_policies(kueue: KueueObjects) -> Iterator[SettingChange]:
     """Yield each limit for all ClusterQueues of the gangs' cohort, since other gangs could form a loop among any."""
     own = {gang.queue for gang in kueue.scope.gangs}
     cohorts = {spec.cohort for spec in kueue.settings.queues if spec.name in own}
@@ -30,7 +30,7 @@ def stricter_policies(kueue: KueueObjects) -> Iterator[Change]:
                 edits += _edits(queue, spec, stricter)
         if names:
             text = f"{limit.text} {plural('ClusterQueue', len(names))} {sample(names)}"
-            yield Change(text, Risk.SCHEDULER, tuple(edits), price=_PRICE)
+            yield SettingChange(text, Risk.SCHEDULER, tuple(edits), price=_PRICE)
 
 
 def _object_of(kueue: KueueObjects, spec: QueueSpec) -> Object | None:

@@ -13,9 +13,9 @@ from gangproof.runtime.english import plural
 from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, has_flavor, quotas_of, requested_resources
 from gangproof.systems.remedies.setting import (
     MORE_EVICTIONS,
-    Change,
     Risk,
     Setting,
+    SettingChange,
     guarantee_price,
     number,
     one_of,
@@ -61,7 +61,7 @@ def raised_limits(kueue: KueueObjects, flavors: Collection[str]) -> Iterator[Set
                         yield replace(own, at=partial(_after_nodes, own))
 
 
-def _after_nodes(setting: Setting, step: int) -> Change:
+def _after_nodes(setting: Setting, step: int) -> SettingChange:
     return replace(setting.at(step), needs_nodes=True)
 
 
@@ -149,7 +149,7 @@ def covered_resources(kueue: KueueObjects) -> Iterator[Setting]:
             yield switch(text, Risk.CAUSE, *edits)
 
 
-def all_covered(kueue: KueueObjects) -> Iterator[Change]:
+def all_covered(kueue: KueueObjects) -> Iterator[SettingChange]:
     """Join all of ``covered_resources``. Nodes that do not state a resource give no amount for its quota."""
     names = requested_resources(kueue.scope.gangs)
     if any(is_unstated(node, name) for node in kueue.scope.cluster.nodes for name in names):
@@ -157,7 +157,9 @@ def all_covered(kueue: KueueObjects) -> Iterator[Change]:
     if edits := tuple(edit for setting in covered_resources(kueue) for edit in setting.at(1).edits):
         queues = sorted(queue.name for queue in kueue.cluster_queues)
         shown = f"{plural('ClusterQueue', len(queues))} {sample(queues)}"
-        yield Change(f"cover cpu and memory in {shown}, with as much quota as the nodes offer", Risk.CAUSE, edits)
+        yield SettingChange(
+            f"cover cpu and memory in {shown}, with as much quota as the nodes offer", Risk.CAUSE, edits
+        )
 
 
 def shared_cohort(kueue: KueueObjects, *, lends: bool) -> Iterator[Setting]:
@@ -198,7 +200,7 @@ def queue_policy(kueue: KueueObjects, path: str, default: str, risk: Risk, value
     for queue in kueue.cluster_queues:
         old = text_at(queue.spec, *keys) or default
         changes = [
-            Change(
+            SettingChange(
                 f"set {path} of ClusterQueue {queue.name} to {new}", risk, (assign(queue.spec, keys, new),), price=price
             )
             for new in (values[values.index(old) + 1 :] if old in values else values)

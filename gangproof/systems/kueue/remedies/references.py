@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from gangproof.analysis.editing.edits import Edit, assign
-from gangproof.analysis.editing.steps import Phase, create, kubectl, target
+from gangproof.analysis.editing.steps import ApplyPhase, create, kubectl, target
 from gangproof.analysis.editing.work import mappings
 from gangproof.systems.kueue.configuration import with_retry
 from gangproof.systems.kueue.remedies.objects import KueueObjects, activated, quotas_of, requested_resources
@@ -14,7 +14,7 @@ from gangproof.systems.kueue.remedies.placement import requested_levels
 from gangproof.systems.remedies.nodes import HOSTNAME
 from gangproof.systems.remedies.pods import closest, intended
 from gangproof.systems.remedies.references import creation, missing_names, renamed
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of
 from reference.cluster import ReasonCode, total
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.settings.kueue import ResourceFlavor
@@ -37,7 +37,9 @@ def corrected_labels(kueue: KueueObjects) -> Iterator[Setting]:
             continue
         edits = tuple(assign(each.metadata, ("labels", QUEUE_NAME), new) for each in work.owners)
         effects = (assign(work.group.spec, "queueName", new),) if work.group else ()
-        yield one_of(Change(f"set the label {QUEUE_NAME} of {work.title} to {new}", Risk.CAUSE, edits, effects=effects))
+        yield one_of(
+            SettingChange(f"set the label {QUEUE_NAME} of {work.title} to {new}", Risk.CAUSE, edits, effects=effects)
+        )
     classes = [each.name for each in index.of(GROUP, WORKLOAD_CLASS)]
     for gang, why in kueue.scope.with_cause(ReasonCode.MISSING_OBJECT):
         work, old = kueue.scope.work(gang.name), str(why.details.get("name", ""))
@@ -99,9 +101,11 @@ def _first_cluster_queue(kueue: KueueObjects, name: str) -> Iterator[Setting]:
 def _recreated(kueue: KueueObjects, local: Object, cluster_queue: str) -> Setting:
     """The ClusterQueue of a LocalQueue is immutable."""
     manifest = kueue.manifest("LocalQueue", local.name, local.namespace, spec={"clusterQueue": cluster_queue})
-    steps = (kubectl(Phase.CREATE, "delete", *target(local)), create(Phase.CREATE, manifest))
+    steps = (kubectl(ApplyPhase.CREATE, "delete", *target(local)), create(ApplyPhase.CREATE, manifest))
     text = f"recreate LocalQueue {local.full_name} for ClusterQueue {cluster_queue}"
-    return one_of(Change(text, Risk.CAUSE, steps=steps, effects=(assign(local.spec, "clusterQueue", cluster_queue),)))
+    return one_of(
+        SettingChange(text, Risk.CAUSE, steps=steps, effects=(assign(local.spec, "clusterQueue", cluster_queue),))
+    )
 
 
 def _missing_flavors(kueue: KueueObjects) -> Iterator[Setting]:
@@ -114,7 +118,7 @@ def _missing_flavors(kueue: KueueObjects) -> Iterator[Setting]:
                 entries = (m for m in mappings(queue.spec) if "resources" in m.mapping())
                 edits = tuple(assign(m, "name", meant) for m in entries if text_at(m, "name") == name)
                 text = f"replace flavor {name} with {meant} in ClusterQueue {queue.name}"
-                yield one_of(Change(text, Risk.CAUSE, edits, effects=(activated(queue),)))
+                yield one_of(SettingChange(text, Risk.CAUSE, edits, effects=(activated(queue),)))
             elif flavor is None:
                 missing.setdefault(("ResourceFlavor", name), []).append(activated(queue))
             elif (topology := text_at(flavor.spec, "topologyName")) and not index.find(GROUP, "Topology", topology):

@@ -13,7 +13,7 @@ from gangproof.analysis.editing.steps import restart
 from gangproof.analysis.verification.results import Question
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.scope import is_small
-from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting, integer, number, one_of, switch
+from gangproof.systems.remedies.setting import Remedy, Risk, Setting, SettingChange, integer, number, one_of, switch
 from gangproof.systems.yunikorn.remedies import side_effects
 from gangproof.systems.yunikorn.remedies.gangs import corrected_task_groups, hard_styles, missing_task_groups
 from gangproof.systems.yunikorn.remedies.namespaces import namespace_limits
@@ -117,7 +117,7 @@ class YuniKornRemedies(Remedies):
                 f"the {batch} batch applications that run together today would run in turn",
             )
 
-    def _fewer_applications(self, top: Queue, most: int, step: int) -> Change:
+    def _fewer_applications(self, top: Queue, most: int, step: int) -> SettingChange:
         """YuniKorn requires a limit on every queue below one that has it."""
         limit = most - step
         fields = [self.scope.field(each) for each in top.walk() if (each.max_applications or most) > limit]
@@ -129,7 +129,7 @@ class YuniKornRemedies(Remedies):
             price += f", and {services} of those may never end"
         if limit == services + 1:
             price += ", so a service there blocks all gangs"
-        change = Change(
+        change = SettingChange(
             f"set maxapplications of queue {top.name}{below} to {limit}", Risk.SCHEDULER, tuple(edits), price=price
         )
         if "." not in top.name:
@@ -147,10 +147,10 @@ class YuniKornRemedies(Remedies):
         in_use.update(app.queue for app in scope.cluster.applications if scope.work(app.name).is_live)
         return replace(setting, at=partial(self._restarted, setting)) if dynamic & in_use else setting
 
-    def _restarted(self, setting: Setting, step: int) -> Change:
+    def _restarted(self, setting: Setting, step: int) -> SettingChange:
         return self._with_restart(setting.at(step))
 
-    def _with_restart(self, change: Change) -> Change:
+    def _with_restart(self, change: SettingChange) -> SettingChange:
         """Only a restart reloads maxapplications of the root queue, and resets what a parent queue has counted."""
         holder = self.scope.source.object_of(change.edits[0]) if change.edits else None
         steps = restart("yunikorn-scheduler", holder.namespace) if holder else ()
@@ -249,5 +249,5 @@ def _count_key(queue: Field) -> str:
     return "maxRunningApps" if "queuename" in queue.mapping() else "maxapplications"
 
 
-def _dumped_amount(mapping: Field, name: str, text: str, amount: int) -> Change:
-    return Change(text, Risk.LIMIT, (assign(mapping, name, amount // 1000 if is_gpu(name) else amount),))
+def _dumped_amount(mapping: Field, name: str, text: str, amount: int) -> SettingChange:
+    return SettingChange(text, Risk.LIMIT, (assign(mapping, name, amount // 1000 if is_gpu(name) else amount),))

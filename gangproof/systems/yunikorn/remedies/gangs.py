@@ -13,7 +13,7 @@ from gangproof.analysis.editing.work import Work
 from gangproof.analysis.verification.results import Question
 from gangproof.systems.remedies.pods import task_groups
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import SPARK_FLAG, Change, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import SPARK_FLAG, Risk, Setting, SettingChange, one_of
 from reference.cluster import GangStyle, Resources
 from reference.cluster.amounts import exact, resource_name
 from reference.manifests.core.amounts import kubernetes_resources, largest
@@ -63,7 +63,7 @@ def missing_task_groups(scope: Scope) -> Iterator[Setting]:
         if text_at(each.field, "data", key := "service.disableGangScheduling").lower() == "true":
             text = f"remove {key} from ConfigMap {each.full_name}, and restart the scheduler"
             steps = restart("yunikorn-scheduler", each.namespace)
-            yield one_of(Change(text, Risk.CAUSE, (remove(each.field, "data", key),), steps=steps))
+            yield one_of(SettingChange(text, Risk.CAUSE, (remove(each.field, "data", key),), steps=steps))
     if scope.question is Question.NEVER_STARTS:
         return
     works = {work.title: work for work in (scope.work(gang.name) for gang in scope.gangs)}

@@ -10,9 +10,9 @@ from functools import partial
 from typing import Final
 
 from gangproof.analysis.editing.edits import assign
-from gangproof.analysis.editing.steps import Phase, Step, create, kubectl
+from gangproof.analysis.editing.steps import ApplyPhase, ApplyStep, create, kubectl
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk, Setting, number
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, number
 from reference.cluster import Application
 from reference.manifests.core.objects import CORE
 from reference.manifests.yunikorn.labels import DOMAIN, queue_label
@@ -42,7 +42,7 @@ def namespace_limits(scope: Scope) -> Iterator[Setting]:
         yield from (replace(each, at=partial(_with_reload, scope, gang, each)) for each in settings)
 
 
-def _with_reload(scope: Scope, gang: Application, setting: Setting, step: int) -> Change:
+def _with_reload(scope: Scope, gang: Application, setting: Setting, step: int) -> SettingChange:
     """The annotations of a namespace reach its queue only with the next new application."""
     change, work = setting.at(step), scope.work(gang.name)
     if not work.is_live:
@@ -59,12 +59,12 @@ def _with_reload(scope: Scope, gang: Application, setting: Setting, step: int) -
         "spec": {"schedulerName": "yunikorn", "restartPolicy": "Never", "containers": [container]},
     }
     steps = (
-        create(Phase.RELOAD, pod),
-        Step(Phase.RELOAD, ("sleep", "5")),
-        kubectl(Phase.RELOAD, "delete", f"pod/{name}", f"--namespace={gang.namespace}"),
+        create(ApplyPhase.RELOAD, pod),
+        ApplyStep(ApplyPhase.RELOAD, ("sleep", "5")),
+        kubectl(ApplyPhase.RELOAD, "delete", f"pod/{name}", f"--namespace={gang.namespace}"),
     )
     return replace(change, text=f"{change.text}, and start any new application there to apply it", steps=steps)
 
 
-def _annotation(metadata: Field, key: str, text: str, value: int) -> Change:
-    return Change(text, Risk.LIMIT, (assign(metadata, ("annotations", key), str(value)),))
+def _annotation(metadata: Field, key: str, text: str, value: int) -> SettingChange:
+    return SettingChange(text, Risk.LIMIT, (assign(metadata, ("annotations", key), str(value)),))

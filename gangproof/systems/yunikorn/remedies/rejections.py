@@ -9,7 +9,7 @@ from gangproof.analysis.editing.edits import END, assign
 from gangproof.systems.remedies.pods import intended
 from gangproof.systems.remedies.references import renamed
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.setting import Risk, Setting, SettingChange, one_of
 from reference.cluster import NOBODY, Application, ReasonCode
 from reference.manifests.core.templates import text_at
 from reference.manifests.yunikorn.labels import DOMAIN, queue_label
@@ -43,7 +43,7 @@ def missing_queues(scope: Scope) -> Iterator[Setting]:
                 **({"maxapplications": parent.max_applications} if parent.max_applications else {}),
             }
             edit = assign(field, ("queues", END), leaf)
-            yield one_of(_for_rejected(scope, gang, Change(f"create queue {above}.{last}", Risk.CAUSE, (edit,))))
+            yield one_of(_for_rejected(scope, gang, SettingChange(f"create queue {above}.{last}", Risk.CAUSE, (edit,))))
 
 
 def queue_refusals(scope: Scope) -> Iterator[Setting]:
@@ -61,7 +61,7 @@ def queue_refusals(scope: Scope) -> Iterator[Setting]:
             edit = assign(field, ("properties", "application.sort.policy"), "fifo")
         else:
             continue
-        yield one_of(_for_rejected(scope, gang, Change(text, Risk.CAUSE, (edit,))))
+        yield one_of(_for_rejected(scope, gang, SettingChange(text, Risk.CAUSE, (edit,))))
 
 
 def _asked_queue(scope: Scope, gang: Application) -> str:
@@ -69,7 +69,7 @@ def _asked_queue(scope: Scope, gang: Application) -> str:
     return label.string() if label else ""
 
 
-def _for_rejected(scope: Scope, gang: Application, change: Change) -> Change:
+def _for_rejected(scope: Scope, gang: Application, change: SettingChange) -> SettingChange:
     """A rejected application has failed, and YuniKorn does not look at its pods again."""
     if not (work := scope.work(gang.name)).is_live or not work.owners:
         return change

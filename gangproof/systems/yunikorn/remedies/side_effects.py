@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cache
 
-from gangproof.analysis.editing.steps import Phase
-from gangproof.systems.remedies.setting import Change
+from gangproof.analysis.editing.steps import ApplyPhase
+from gangproof.systems.remedies.setting import SettingChange
 from reference.cluster import Cluster, Constraints, Queue, Resources, total
 from reference.cluster.progress import partly_placed
 from reference.errors import sample
@@ -29,11 +29,11 @@ def reserving_gangs(cluster: Cluster) -> set[str]:
     return {a.name for a in apps if any(reserves(a.queue, g.pod_resource, g.constraints) for g in a.task_groups)}
 
 
-def side_effect(before: Cluster, after: Cluster, changes: Sequence[Change]) -> str:
+def side_effect(before: Cluster, after: Cluster, changes: Sequence[SettingChange]) -> str:
     """Return the harm that the steps of the changes would do, or an empty string."""
     stopped = {name for each in changes for name in (*each.deletes, *(work.gang for work in each.resubmits))}
     holding = {each.status.name for each in partly_placed(before) if each.placeholders}
-    if any(step.phase is Phase.RESTART for each in changes for step in each.steps):
+    if any(step.phase is ApplyPhase.RESTART for each in changes for step in each.steps):
         return _harm_of_restart(before, after, holding, stopped)
     return _harm_of_reload(before, after, holding, stopped)
 

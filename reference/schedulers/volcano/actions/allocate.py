@@ -19,7 +19,7 @@ from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.plugins.network_topology import NetworkTopologyAware
 from reference.schedulers.volcano.plugins.plugin import Score
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import Operation, Statement, StepKind
+from reference.schedulers.volcano.statement import Operation, SessionStepKind, Statement
 
 
 def allocate(session: Session) -> None:
@@ -58,19 +58,19 @@ def _worksheet(session: Session, job: Job) -> list[Task]:
 
 def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:
     """Run one turn, and return whether the job gets another."""
-    session.log.note(StepKind.POP, job)
+    session.log.note(SessionStepKind.POP, job)
     statement = _statement_for(session, job, tasks)
     if statement is None:
-        session.log.note(StepKind.DISCARD, job, reason=job.reason)
+        session.log.note(SessionStepKind.DISCARD, job, reason=job.reason)
         return False
     if not session.votes.job_ready(job):
-        session.log.note(StepKind.LEAVE, job)
+        session.log.note(SessionStepKind.LEAVE, job)
         return False
     placed = bool(statement.operations)
     undone = statement.commit()
     if session.follows_the_design():  # currently, a task whose bind failed waits for the next session
         tasks += reversed(undone)
-    session.log.note(StepKind.COMMIT, job, reason="" if placed else "nothing to bind")
+    session.log.note(SessionStepKind.COMMIT, job, reason="" if placed else "nothing to bind")
     return bool(tasks)
 
 

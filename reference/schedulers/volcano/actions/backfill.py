@@ -6,7 +6,7 @@ from reference.cluster import ReasonCode
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
 from reference.schedulers.volcano.api import Failure, PodGroupPhase, TaskStatus
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import StepKind
+from reference.schedulers.volcano.statement import SessionStepKind
 
 
 def backfill(session: Session) -> None:
@@ -36,4 +36,4 @@ def backfill(session: Session) -> None:
                 session.decisions.place(task, node, TaskStatus.ALLOCATED)
                 if session.votes.job_ready(job):
                     session.decisions.dispatch(job)
-                session.log.note(StepKind.BACKFILL, job, task.name, node.name)
+                session.log.note(SessionStepKind.BACKFILL, job, task.name, node.name)

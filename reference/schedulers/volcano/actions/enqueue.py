@@ -9,7 +9,7 @@ from reference.schedulers.volcano.actions.turns import Jobs
 from reference.schedulers.volcano.api import Job, PodGroupPhase, queue_path
 from reference.schedulers.volcano.options import Point
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import StepKind
+from reference.schedulers.volcano.statement import SessionStepKind
 
 
 def enqueue(session: Session) -> None:
@@ -56,4 +56,4 @@ def _try(session: Session, job: Job, started: Counter[str]) -> None:
         plugin.job_enqueued(job)
     job.phase = PodGroupPhase.INQUEUE
     started.update(queue_path(session.queues, job.queue))
-    session.log.note(StepKind.ENQUEUE, job)
+    session.log.note(SessionStepKind.ENQUEUE, job)

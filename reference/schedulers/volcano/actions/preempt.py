@@ -24,7 +24,7 @@ from reference.schedulers.volcano.actions.victims import (
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import Statement, StepKind
+from reference.schedulers.volcano.statement import SessionStepKind, Statement
 
 
 def preempt(session: Session) -> None:
@@ -40,7 +40,7 @@ def preempt(session: Session) -> None:
             line.push(job)
         while line:
             job = line.pop()
-            session.log.note(StepKind.POP, job)
+            session.log.note(SessionStepKind.POP, job)
             commit_if_pipelined(session, preemption.attempt(job), job)
         for job in sorted(starving[queue], key=session.ties.job):
             preemption.within(job)
@@ -85,7 +85,7 @@ class Preemption:
             if not self._for_task(statement, task, exposed, own=True):
                 return
             statement.commit()
-            self._session.log.note(StepKind.COMMIT, job)
+            self._session.log.note(SessionStepKind.COMMIT, job)
 
     def _for_task(self, statement: Statement, task: Task, exposed: Collection[str], *, own: bool) -> bool:
         """Pipeline the task on the best node on which evictions make room for it, also in its queue."""

@@ -25,7 +25,7 @@ from reference.schedulers.volcano.actions.victims import (
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import Statement, StepKind
+from reference.schedulers.volcano.statement import SessionStepKind, Statement
 
 
 def reclaim(session: Session) -> None:
@@ -41,7 +41,7 @@ def reclaim(session: Session) -> None:
             continue
         while line:
             job = line.pop()
-            session.log.note(StepKind.POP, job)
+            session.log.note(SessionStepKind.POP, job)
             commit_if_pipelined(session, reclamation.attempt(job), job)
 
 

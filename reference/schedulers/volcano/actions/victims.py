@@ -13,7 +13,7 @@ from reference.schedulers.volcano.amounts import change
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Task, TaskStatus
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import Statement, StepKind
+from reference.schedulers.volcano.statement import SessionStepKind, Statement
 
 
 def starving_jobs(session: Session) -> list[Job]:
@@ -96,10 +96,10 @@ def commit_if_pipelined(session: Session, statement: Statement, job: Job) -> Non
     """Commit the evictions only if the job reaches its minimum once the victims are gone."""
     if session.votes.job_pipelined(job):
         statement.commit()
-        session.log.note(StepKind.COMMIT, job)
+        session.log.note(SessionStepKind.COMMIT, job)
     else:
         statement.discard()
-        session.log.note(StepKind.DISCARD, job)
+        session.log.note(SessionStepKind.DISCARD, job)
 
 
 def drawn_victims(session: Session, candidates: list[Task], select: Callable[[list[Task]], list[Task]]) -> list[Task]:

@@ -16,8 +16,9 @@ from reference.framework.result import Obstacles
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
+from reference.schedulers.yunikorn.current.gang import Gang
 from reference.schedulers.yunikorn.current.gang_reasons import why_not_running
-from reference.schedulers.yunikorn.current.gangs import Gang, Gangs
+from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.snapshot import start
 from reference.schedulers.yunikorn.options import NodeOrder, Options
 

@@ -35,7 +35,7 @@ from reference.schedulers.yunikorn.current.messages import (
 )
 from reference.schedulers.yunikorn.current.shim_records import Agenda, Losses, PodKeys
 from reference.schedulers.yunikorn.current.states import ApplicationState
-from reference.schedulers.yunikorn.current.steps import Step, StepKind
+from reference.schedulers.yunikorn.current.steps import GangStep, GangStepKind
 from reference.schedulers.yunikorn.options import NodeOrder
 
 _BEFORE_ANY_POD: Final = -(2**62)
@@ -69,7 +69,7 @@ class GangShim:
         self.ended: dict[str, Gang] = {}
         self.snapshot_time = 0
         """Time 0 of the clock, in microseconds since 1970."""
-        self.steps: list[Step] = []
+        self.steps: list[GangStep] = []
         """The log of what has happened."""
 
         settings = cluster.settings.yunikorn or YuniKornSettings()
@@ -96,7 +96,7 @@ class GangShim:
         members = () if app.application_id else pods  # in a shared application, the pods are not the gang's own
         gang = track_gang(app, whole or app, members, self.undersized)
         self.gangs[app.name] = gang
-        self.steps.append(Step(StepKind.SUBMIT, app.name))
+        self.steps.append(GangStep(GangStepKind.SUBMIT, app.name))
         reserves = app.is_gang and all(pod.is_placeholder for pod in members)
         placeholders = [self._placeholder(app, group) for group in gang.groups.values()] if reserves else []
         partition, name = self.partition, app.counts_as
@@ -114,7 +114,7 @@ class GangShim:
             )
             if not partition.add_application(message):
                 gang.rejected = partition.why_rejected(message)
-                self._end(gang, StepKind.REJECT, f"rejected: {gang.rejected}")
+                self._end(gang, GangStepKind.REJECT, f"rejected: {gang.rejected}")
                 return
             partition.applications[name].placeholder_ask = size
             partition.applications[name].submitted = _BEFORE_ANY_POD
@@ -190,29 +190,29 @@ class GangShim:
 
     def _handle_new_state(self, gang: Gang, state: ApplicationState) -> None:
         if state is ApplicationState.ACCEPTED and gang.timed_out:
-            self._start(gang, StepKind.RESUMED)
+            self._start(gang, GangStepKind.RESUMED)
         elif state in (ApplicationState.FAILED, ApplicationState.COMPLETED):
-            kind = StepKind.FAILED if state is ApplicationState.FAILED else StepKind.COMPLETED
+            kind = GangStepKind.FAILED if state is ApplicationState.FAILED else GangStepKind.COMPLETED
             self._end(gang, kind, gang.timed_out or "")
 
-    def _start(self, gang: Gang, kind: StepKind) -> None:
-        self.steps.append(Step(kind, gang.application.name))
+    def _start(self, gang: Gang, kind: GangStepKind) -> None:
+        self.steps.append(GangStep(kind, gang.application.name))
         self.agenda.add_start(gang, self.partition.now)
 
-    def _end(self, gang: Gang, kind: StepKind, reason: str) -> None:
+    def _end(self, gang: Gang, kind: GangStepKind, reason: str) -> None:
         name = gang.application.name
         self.ended[name] = self.gangs.pop(name)
-        self.steps.append(Step(kind, name, reason=reason))
+        self.steps.append(GangStep(kind, name, reason=reason))
 
     def _bind(self, gang: Gang, pod: Allocation) -> None:
         gang.bound[pod.key] = pod
         if pod.key not in gang.recovered:
             self.losses.first_bindings.setdefault(pod.application, self.partition.progress.preemptions)
-        self.steps.append(Step(StepKind.ALLOCATION, gang.application.name, pod))
+        self.steps.append(GangStep(GangStepKind.ALLOCATION, gang.application.name, pod))
         if pod.placeholder and gang.unreserved:
             gang.unreserved -= 1
             if not gang.unreserved:
-                self._start(gang, StepKind.RESERVED)
+                self._start(gang, GangStepKind.RESERVED)
 
     def _confirm(self, release: AllocationRelease) -> None:
         """Tell the core that a pod is gone, as it has asked, and record what that means for the pod's gang."""
@@ -238,7 +238,7 @@ class GangShim:
         if pod.placeholder and gang.unreserved > 0:
             gang.unreserved += 1
         why = _WHY_RELEASED.get(release.type, "given back")
-        self.steps.append(Step(StepKind.RELEASE, gang.application.name, pod, why))
+        self.steps.append(GangStep(GangStepKind.RELEASE, gang.application.name, pod, why))
 
     # Messages to the core
 

@@ -37,9 +37,7 @@ from reference.schedulers.yunikorn.current.preemption import RETRY_MS, can_preem
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
 from reference.schedulers.yunikorn.current.states import ApplicationState
-from reference.schedulers.yunikorn.current.steps import Step, StepKind
-
-__all__ = ["Gang", "Gangs", "Step", "StepKind"]
+from reference.schedulers.yunikorn.current.steps import GangStep, GangStepKind
 
 _timing: Final = attrgetter("created", "preemption_checked", "triggered_preemption", "can_preempt", "required_node")
 """The fields of an ask on which its deadlines depend."""
@@ -176,7 +174,7 @@ class Gangs(GangShim):
             # An Accepted application does not run yet. Record why before the timer takes its placeholders and asks.
             if app.state is ApplicationState.ACCEPTED:
                 gang.timed_out = why_timed_out(self, gang)
-            self.steps.append(Step(StepKind.TIMEOUT, app.id, reason=gang.timed_out or ""))
+            self.steps.append(GangStep(GangStepKind.TIMEOUT, app.id, reason=gang.timed_out or ""))
         for app in expired:
             partition.fire_placeholder_timer(app.id)
         # A state timer ends a state that lasts only for a time, such as Completing.

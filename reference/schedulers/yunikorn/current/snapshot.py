@@ -14,7 +14,8 @@ from reference.cluster import Application, Cluster, RunningPod
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.framework.kept import Kept
 from reference.schedulers.yunikorn.current.application import Application as CoreApplication
-from reference.schedulers.yunikorn.current.gangs import Gang, Gangs
+from reference.schedulers.yunikorn.current.gang import Gang
+from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.options import NodeOrder
 
 SHIM_INTERVAL_MS = 1000

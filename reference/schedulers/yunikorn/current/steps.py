@@ -10,7 +10,7 @@ from reference.schedulers.yunikorn.current.messages import Allocation
 from reference.schedulers.yunikorn.events import Event, EventName, Outcome
 
 
-class StepKind(enum.Enum):
+class GangStepKind(enum.Enum):
     """The kinds of steps, named after the spec's actions."""
 
     SUBMIT = "submit_application"
@@ -25,22 +25,22 @@ class StepKind(enum.Enum):
 
 
 _EVENTS: Final = {
-    **dict.fromkeys((StepKind.SUBMIT, StepKind.REJECT), EventName.SUBMIT),
-    **dict.fromkeys((StepKind.RESERVED, StepKind.RESUMED), EventName.ASK_REAL),
-    **dict.fromkeys((StepKind.TIMEOUT, StepKind.FAILED), EventName.PLACEHOLDER_TIMEOUT),
-    StepKind.RELEASE: EventName.CONFIRM_RELEASE,
-    StepKind.COMPLETED: EventName.WAITING_TIMEOUT,
+    **dict.fromkeys((GangStepKind.SUBMIT, GangStepKind.REJECT), EventName.SUBMIT),
+    **dict.fromkeys((GangStepKind.RESERVED, GangStepKind.RESUMED), EventName.ASK_REAL),
+    **dict.fromkeys((GangStepKind.TIMEOUT, GangStepKind.FAILED), EventName.PLACEHOLDER_TIMEOUT),
+    GangStepKind.RELEASE: EventName.CONFIRM_RELEASE,
+    GangStepKind.COMPLETED: EventName.WAITING_TIMEOUT,
 }
 
 
 @dataclass(slots=True, unsafe_hash=True)
-class Step:
+class GangStep:
     """One step of a gang. ``pod`` is the bound or released pod, and its key is a number that is unique in a run.
 
     It can be read as a ``Record``, the log entry of the policy ``yunikorn``, although it tracks no states or releases.
     """
 
-    kind: StepKind
+    kind: GangStepKind
     application: str
     pod: Allocation | None = None
     reason: str = ""
@@ -62,7 +62,7 @@ class Step:
     @property
     def outcome(self) -> Outcome:
         """Whether the core rejected the application."""
-        return Outcome.REJECTED if self.kind is StepKind.REJECT else Outcome.DONE
+        return Outcome.REJECTED if self.kind is GangStepKind.REJECT else Outcome.DONE
 
     @property
     def to_node(self) -> str:

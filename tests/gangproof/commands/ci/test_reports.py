@@ -19,7 +19,7 @@ import pytest
 from junitparser import JUnitXml
 
 from gangproof.cli import run
-from gangproof.commands.ci.cases import Case, Place, Status, Suite
+from gangproof.commands.ci.cases import Case, ReportedPlace, Status, Suite
 from gangproof.commands.ci.options import Reports
 from tests.helpers.gangproof.command_line import EXAMPLE, TOY
 
@@ -208,7 +208,9 @@ def test_a_counterexample_is_a_code_flow() -> None:
 def test_any_name_stays_text() -> None:
     name = '<a>&"]]>\x00\x1b\ud800 {0} [x](y)'
     Path("a b#ü.yaml").write_text("here")
-    case = Case(name, "rule", name, Status.FAILED, name, (Place("a b#ü.yaml"), Place(__file__, 3)), name)
+    case = Case(
+        name, "rule", name, Status.FAILED, name, (ReportedPlace("a b#ü.yaml"), ReportedPlace(__file__, 3)), name
+    )
     Reports("lint", Path("out.xml"), Path("out.sarif")).write(lambda: Suite(name, (case, case)))
     first, _ = results()
     assert text_at(first["locations"][0]) == "here"

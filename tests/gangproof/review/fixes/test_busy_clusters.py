@@ -8,7 +8,8 @@ import sys
 
 import pytest
 
-from gangproof.analysis.verification.budget import Budget, Exhausted, OutOfTime, clock, interrupted_at
+from gangproof.analysis.verification.budget import Budget, Exhausted, clock, interrupted_at
+from gangproof.runtime.deadline import OutOfTime
 from gangproof.systems.yunikorn.dynamics import YuniKornScheduler
 from reference.dynamics import Action, Event
 from tests.gangproof.review.fixes.test_steps import more_nodes, trials_of

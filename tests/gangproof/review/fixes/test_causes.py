@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 import gangproof
-from gangproof.analysis.editing.steps import Phase
+from gangproof.analysis.editing.steps import ApplyPhase
 from gangproof.review.fixes.report import write_fixes
 from gangproof.systems.remedies.setting import Risk
 from tests.helpers.gangproof.fix_objects import (
@@ -315,7 +315,7 @@ def test_a_second_paste_neither_loses_the_copy_nor_deletes_again(tmp_path):
 def test_a_value_that_a_snapshot_left_out_is_never_patched_back(tmp_path):
     conf = yunikorn_conf({**A, "resources": {"max": {"vcore": 1}}, "properties": {"note": "<removed>"}})
     fix = find_fixes(saved(tmp_path, [node(4), conf, yunikorn_job("x", 2)])).problems[0].fixes[0]
-    assert (fix.patches, [(each.phase, each.words) for each in fix.steps]) == ((), [(Phase.CONFIGURE, ())])
+    assert (fix.patches, [(each.phase, each.words) for each in fix.steps]) == ((), [(ApplyPhase.CONFIGURE, ())])
 
 
 def test_a_completed_search_says_what_it_tried(tmp_path):

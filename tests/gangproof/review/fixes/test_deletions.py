@@ -7,7 +7,7 @@ import pytest
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.review.whatif.api import what_if
 from gangproof.review.whatif.cordons import CORDONED_NODE
-from gangproof.systems.remedies.setting import Change, Risk
+from gangproof.systems.remedies.setting import Risk, SettingChange
 from tests.gangproof.review.fixes.test_rollout import NO_QUOTAS, PLAIN
 from tests.gangproof.review.fixes.test_steps import trials_of
 from tests.helpers.gangproof.fix_objects import (
@@ -42,7 +42,7 @@ def contended(size):
 def test_a_small_gang_can_take_the_room_of_the_first_deleted_pod(tmp_path, size, rivals):
     trials, scope = trials_of(tmp_path, contended(size))
     effects = tuple(scope.work("default/old").deleted())
-    after = trials.run([Change("delete", Risk.EVICTION, effects=effects, deletes=("default/old",))]).after
+    after = trials.run([SettingChange("delete", Risk.EVICTION, effects=effects, deletes=("default/old",))]).after
     assert after.present.has_started("default/first")
     assert after.rivals("default/first") == rivals
 

@@ -13,7 +13,7 @@ from gangproof.review.fixes.goals import Goal
 from gangproof.review.fixes.report import describe, write_fixes
 from gangproof.review.fixes.rollout import Rollout
 from gangproof.review.whatif.api import what_if
-from gangproof.systems.remedies.setting import Change, Risk
+from gangproof.systems.remedies.setting import Risk, SettingChange
 from gangproof.systems.volcano.dynamics import VolcanoScheduler
 from reference.dynamics import Action, Event
 from tests.gangproof.review.fixes.test_steps import more_nodes, trials_of, two_cluster_queues
@@ -85,8 +85,10 @@ def test_proofs_are_not_used_if_the_scheduler_acts_before_a_rule_is_tightened(tm
     a, b = (each for each in scope.source.objects() if each.kind == "Queue")
 
     def uses_proofs(cpus):
-        first = Change(f"a {cpus}", Risk.LIMIT, (assign(a.spec, ("capability", "cpu"), cpus),), only_relaxes=True)
-        second = Change("b", Risk.LIMIT, (assign(b.spec, ("capability", "cpu"), "1"),))
+        first = SettingChange(
+            f"a {cpus}", Risk.LIMIT, (assign(a.spec, ("capability", "cpu"), cpus),), only_relaxes=True
+        )
+        second = SettingChange("b", Risk.LIMIT, (assign(b.spec, ("capability", "cpu"), "1"),))
         return trials.run([first, second]).after.analysis.proofs.has_known_races
 
     assert uses_proofs("1500m")
@@ -107,7 +109,7 @@ def test_a_job_that_backs_off_can_be_overtaken(tmp_path):
     owner, other = stored(job("x", 2)), job("y", 2)
     failed = [each | {"status": {"phase": "Failed"}} for each in pods_of(owner, ["", ""])]
     trials, _ = trials_of(tmp_path, [node(2), owner | {"status": {"failed": 2}}, *failed, other])
-    after = trials.run([Change("change nothing", Risk.CAUSE)]).after
+    after = trials.run([SettingChange("change nothing", Risk.CAUSE)]).after
     assert any(state.gangs["default/x"].uncreated for state in after.landings[0])
     assert after.rivals("default/x") == {"default/y"}
 
@@ -120,7 +122,7 @@ def test_a_race_that_only_the_model_knows_is_respected(tmp_path, monkeypatch):
     def starts_now():
         trials, scope = trials_of(tmp_path, objects)
         queue = next(each for each in scope.source.objects() if each.kind == "Queue")
-        trial = trials.run([Change("open", Risk.CAUSE, (assign(queue.status, "state", "Open"),))])
+        trial = trials.run([SettingChange("open", Risk.CAUSE, (assign(queue.status, "state", "Open"),))])
         answer = what_if(tmp_path / "cluster.json", patches=[f"queue/default={patch}"], gangs=["x"])
         return trials.obstacle(Goal(gang="default/x", prospect=Prospect.RUNS), trial) is None, answer.gangs[0].starts
 

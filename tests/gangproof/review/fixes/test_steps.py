@@ -5,7 +5,7 @@ import pytest
 
 from gangproof.analysis.editing.edits import assign
 from gangproof.analysis.editing.source import Source
-from gangproof.analysis.editing.steps import Phase
+from gangproof.analysis.editing.steps import ApplyPhase
 from gangproof.analysis.reductions import Immediate
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.review.fixes.forecast import Forecast, Prospect
@@ -16,7 +16,7 @@ from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.namespaces import namespace_quotas
 from gangproof.systems.remedies.nodes import added_nodes
 from gangproof.systems.remedies.scope import Scope
-from gangproof.systems.remedies.setting import Change, Risk
+from gangproof.systems.remedies.setting import Risk, SettingChange
 from gangproof.systems.volcano.configuration import Configuration
 from gangproof.systems.volcano.remedies import VolcanoRemedies
 from gangproof.systems.yunikorn.remedies import YuniKornRemedies
@@ -83,7 +83,12 @@ def test_new_rules_are_in_force_before_nodes_are_added(tmp_path):
     source = Source.read([str(saved(tmp_path, [*objects, volcano_job("a", 4)]))])
     (setting,) = Configuration(Scope(source, None, {})).with_actions(((), ("preempt",)))
     steps = Plan(source, [more_nodes(source, 1), setting.at(1)], VolcanoRemedies).steps()
-    assert [each.phase for each in steps] == [Phase.CONFIGURE, Phase.RESTART, Phase.RESTART, Phase.GROW]
+    assert [each.phase for each in steps] == [
+        ApplyPhase.CONFIGURE,
+        ApplyPhase.RESTART,
+        ApplyPhase.RESTART,
+        ApplyPhase.GROW,
+    ]
     assert steps[1].words[:4] == ("kubectl", "rollout", "restart", "deployment/volcano-scheduler")
 
 
@@ -296,7 +301,7 @@ def two_cluster_queues(flavor=None, **spec):
 
 
 def after_a_change(folder, objects):
-    return trials_of(folder, objects)[0].run([Change("change nothing", Risk.CAUSE)]).after
+    return trials_of(folder, objects)[0].run([SettingChange("change nothing", Risk.CAUSE)]).after
 
 
 @pytest.mark.parametrize(("strategy", "overtaking"), [("StrictFIFO", {"default/y"}), ("BestEffortFIFO", set())])
@@ -351,7 +356,7 @@ def test_workloads_that_are_admitted_together_start_at_once_only_if_all_fit(cpus
     trials = Trials(Forecast(source, 10), 10)
     trials.deadline = float("inf")
     queue = next(each for each in source.objects() if each.kind == "ClusterQueue")
-    trial = trials.run([Change("release", Risk.CAUSE, (assign(queue.spec, "stopPolicy", "None"),))])
+    trial = trials.run([SettingChange("release", Risk.CAUSE, (assign(queue.spec, "stopPolicy", "None"),))])
     assert (trials.obstacle(Goal(gang="default/x", prospect=Prospect.RUNS), trial) is None) == is_sure
 
 

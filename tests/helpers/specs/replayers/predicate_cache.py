@@ -11,7 +11,7 @@ from model.results.trace import NamedState, Value
 from reference.schedulers.volcano.api import Job, Task
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from reference.schedulers.volcano.ties import Ties
 from specs._support.walking import Call, Divergence
 from specs.predicate_cache.conformance.binding import Subject, _template, call_of, observed
@@ -95,8 +95,8 @@ class SpecReplayer:
         scheduler.ties = ties = Chosen(session)
         seen = [call for call in session if call[0] != "pop_task"]
 
-        def made(step: Step, done: int) -> int:
-            ties.allocated += step.kind is StepKind.ALLOCATE
+        def made(step: SessionStep, done: int) -> int:
+            ties.allocated += step.kind is SessionStepKind.ALLOCATE
             return done
 
         lead(scheduler, seen, call_of, made)

@@ -12,7 +12,7 @@ from reference.schedulers.volcano.api import Job, TaskSpec, TaskStatus
 from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from reference.schedulers.volcano.ties import Ties
 from specs._support.walking import Call, Divergence
 from specs.volcano.conformance.binding import Place, SessionReader, Subject, job_name, observed
@@ -121,8 +121,8 @@ class SpecReplayer:
         scheduler.ties = ties
         reader = SessionReader(self.subject)
 
-        def made(step: Step, done: int) -> int:
-            ties.taken += step.kind is StepKind.POP
+        def made(step: SessionStep, done: int) -> int:
+            ties.taken += step.kind is SessionStepKind.POP
             while done < len(session) and session[done][0] == "change_quota":
                 self._happen(scheduler, *session[done])
                 done += 1

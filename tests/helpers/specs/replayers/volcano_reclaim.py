@@ -21,7 +21,7 @@ from reference.schedulers.volcano.events import EventName, Record
 from reference.schedulers.volcano.options import ALL_POINTS, Configuration, PluginOption, Point
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from reference.schedulers.volcano.ties import Ties
 from specs._support.parameters import shown as as_text
 from specs._support.walking import Call, Divergence
@@ -95,38 +95,38 @@ class Reader:
     def __init__(self, subject: Subject, scheduler: Scheduler) -> None:
         self._subject, self._scheduler = subject, scheduler
         self._turn = ""
-        self._operations: list[Step] = []
+        self._operations: list[SessionStep] = []
         """The operations of the open statement."""
 
-    def read(self, step: Step) -> Call | None:
+    def read(self, step: SessionStep) -> Call | None:
         """Return the call, or None for a step that forms one call with the next."""
         place = _place(step.job)
         match step.kind:
-            case StepKind.OPEN:
+            case SessionStepKind.OPEN:
                 return None
-            case StepKind.START:
+            case SessionStepKind.START:
                 return "open_session" if step.action == "enqueue" else f"start_{step.action}", ()
-            case StepKind.CLOSE:
+            case SessionStepKind.CLOSE:
                 return "close_session", ()
-            case StepKind.ENQUEUE:
+            case SessionStepKind.ENQUEUE:
                 return "enqueue", place
-            case StepKind.POP:
+            case SessionStepKind.POP:
                 self._turn = step.job
                 return "pop_job", place
-            case StepKind.ALLOCATE | StepKind.PIPELINE:
+            case SessionStepKind.ALLOCATE | SessionStepKind.PIPELINE:
                 self._operations.append(step)
                 return (step.kind.value, (*place, step.node)) if self._turn else None
-            case StepKind.EVICT:
+            case SessionStepKind.EVICT:
                 self._operations.append(step)
                 if step.action == "preempt":
                     return "preempt", (*_place(self._turn), place[1], step.node)
                 return "evict", (*_place(self._turn), *place, step.node)
-            case StepKind.COMMIT | StepKind.LEAVE | StepKind.DISCARD:
+            case SessionStepKind.COMMIT | SessionStepKind.LEAVE | SessionStepKind.DISCARD:
                 turn, done = self._turn, self._operations
                 self._turn, self._operations = "", []
                 if not turn:
                     return "pipeline_alone", (*place, *(each.node for each in done))
-                return "commit" if done and step.kind is not StepKind.DISCARD else "discard", place
+                return "commit" if done and step.kind is not SessionStepKind.DISCARD else "discard", place
         raise Divergence(f"{step}: the spec has no such step")
 
     def observed(self) -> dict[str, Value]:
@@ -184,7 +184,7 @@ class Follower(SessionFollower[Subject, Scheduler]):
                 raise Divergence(f"{record}: the spec has no such event")
         self.compare(record, self._reader.observed())
 
-    def step(self, step: Step) -> None:
+    def step(self, step: SessionStep) -> None:
         """Take the action of a session step. A session without jobs has none."""
         if self.scheduler.jobs and (call := self._reader.read(step)):
             self._take(call[0], *call[1])
@@ -260,7 +260,7 @@ class SpecReplayer:
         reader, ties = Reader(self.subject, scheduler), Chosen(calls)
         scheduler.ties = ties
 
-        def made(step: Step, done: int) -> int:
+        def made(step: SessionStep, done: int) -> int:
             ties.ahead = calls[done:]
             return done
 

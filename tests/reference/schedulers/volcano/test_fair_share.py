@@ -17,7 +17,7 @@ from reference.schedulers.volcano.api import JobSpec, PodGroupPhase, Queue, Task
 from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.options import Configuration, Edition, tiers
 from reference.schedulers.volcano.scheduler import Scheduler
-from reference.schedulers.volcano.statement import Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from tests.helpers.reference.volcano_cases import picture
 
 EMPTY = Cluster((Node("n", Resources(vcore=1)),), QueueTree(ClusterQueue("root")), ())
@@ -37,7 +37,7 @@ def scheduler(capacity: int, *jobs: JobSpec, configuration: Configuration = SEED
 
 
 def turns(record: Record) -> list[str]:
-    return [step.job for step in record.steps if step.kind is StepKind.POP]
+    return [step.job for step in record.steps if step.kind is SessionStepKind.POP]
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def test_a_session_keeps_the_weights_that_it_began_with() -> None:
     made = scheduler(4, job("a", 6), job("b", 6, namespace="ns2"))
     made.set_quota("ns1", "quota", 3)
 
-    def change(step: Step) -> None:
+    def change(step: SessionStep) -> None:
         made.set_quota("ns1", "quota", None)
         made.set_quota("ns2", "quota", 9)
 

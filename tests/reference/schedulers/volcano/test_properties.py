@@ -17,7 +17,7 @@ from reference.schedulers.volcano.options import Edition
 from reference.schedulers.volcano.plugins.shares import Claim, deserved_shares
 from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.session import Session
-from reference.schedulers.volcano.statement import Statement, Step, StepKind
+from reference.schedulers.volcano.statement import SessionStep, SessionStepKind, Statement
 from reference.validate import validate
 from tests.helpers.reference.strategies import clusters
 from tests.helpers.reference.volcano_cases import Case, as_placement, cases, picture
@@ -44,17 +44,17 @@ def test_the_running_tasks_are_valid_after_every_event(case: Case) -> None:
             "proportion" in str(t) for t in case.configuration.tiers
         ):
             assert validate(*as_placement(scheduler)) == []
-        failed = {step.job for step in record.steps if step.kind is StepKind.BIND_FAILED}
+        failed = {step.job for step in record.steps if step.kind is SessionStepKind.BIND_FAILED}
         for name in {scheduler.tasks[task].job.name for task, _ in record.bound} - failed:
             job = scheduler.jobs[name]
             gone = sum(scheduler.tasks[t].job is job for t in record.evicted)
             assert job.ready_task_num + gone + job.best_effort_pending >= job.min_available
 
 
-def _nothing_is_broken(scheduler: Scheduler, step: Step) -> None:
-    if step.kind not in (StepKind.OPEN, StepKind.POP):
+def _nothing_is_broken(scheduler: Scheduler, step: SessionStep) -> None:
+    if step.kind not in (SessionStepKind.OPEN, SessionStepKind.POP):
         assert scheduler.check_invariants() == [], step
-    if step.kind is StepKind.EVICT:
+    if step.kind is SessionStepKind.EVICT:
         victim = scheduler.tasks[step.task].job
         assert victim.ready_task_num >= victim.min_available
 

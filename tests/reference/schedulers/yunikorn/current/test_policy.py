@@ -15,7 +15,6 @@ from reference.errors import InputError
 from reference.schedulers import schedule
 from reference.schedulers.yunikorn.current import timers
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
-from reference.schedulers.yunikorn.current.gangs import StepKind
 from reference.schedulers.yunikorn.current.messages import (
     AddApplication,
     Allocation,
@@ -31,6 +30,7 @@ from reference.schedulers.yunikorn.current.shim.shim import Shim
 from reference.schedulers.yunikorn.current.shim.states import ShimState, TaskState
 from reference.schedulers.yunikorn.current.shim.task import ShimApplication, Task
 from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS
+from reference.schedulers.yunikorn.current.steps import GangStepKind
 from reference.schedulers.yunikorn.options import NodeOrder
 from reference.simulation import make, simulate
 from reference.simulation.settings import Settings
@@ -132,7 +132,7 @@ def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> 
 def test_steps_are_named_as_actions_of_the_spec() -> None:
     scopes = (["style=hard"], ["style=soft"], ["leaf_quota=1"])
     actions = {each.name for scope in scopes for each in load_spec("yunikorn", ["edition=current", *scope]).actions}
-    assert {kind.value for kind in StepKind} <= actions
+    assert {kind.value for kind in GangStepKind} <= actions
 
 
 @pytest.mark.parametrize(

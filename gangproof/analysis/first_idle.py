@@ -15,7 +15,7 @@ from reference.dynamics import Model, State, Transitions
 _MIN_STEPS: Final = 12
 
 
-class Opening:
+class FirstIdleStates:
     """The states in which the scheduler can first become idle. There is one, unless the snapshot leaves a race open.
 
     With ``has_sequel``, ``ends`` has every state in which work can first end. Otherwise states count once if they

@@ -78,7 +78,7 @@ class _Places(Mapping[tuple[PlaceOf, str], Place]):
         return dict, (dict(self),)
 
 
-class Notices:
+class Diagnostics:
     """The warnings, findings and caveats of one load."""
 
     def __init__(self) -> None:
@@ -192,13 +192,13 @@ class Notices:
         self.caveats[caveat] = None
         self._entries.setdefault(f"{file}\0{caveat.text}", _Entry(caveat.as_warning(file)))
 
-    def save(self) -> Notices:
+    def save(self) -> Diagnostics:
         """Return a copy of everything that has been reported, for ``restore``."""
-        saved = Notices()
+        saved = Diagnostics()
         saved.restore(self)
         return saved
 
-    def restore(self, saved: Notices) -> None:
+    def restore(self, saved: Diagnostics) -> None:
         """Forget what has been reported since ``save``."""
         self.caveats, self._places = dict(saved.caveats), dict(saved._places)
         self.namespace_caveats, self.unread = dict(saved.namespace_caveats), dict(saved.unread)

@@ -1,7 +1,7 @@
 """Measures a policy's placement against the optimum of the same question.
 
 A policy may change the question that it answers: it evicts pods, or its queues refuse some gangs outright. Comparing it
-with the optimum of the untouched cluster would then be unfair to one side. A ``Yardstick`` therefore gives the solver
+with the optimum of the untouched cluster would then be unfair to one side. A ``Baseline`` therefore gives the solver
 the cluster as the policy had it. If the policy evicts a pod of 4 GPUs for the gang ``train``, the solver gets those 4
 GPUs too, and must also start ``train``.
 
@@ -107,7 +107,7 @@ class ObjectiveGap:
     gap: Fraction | None
 
 
-class Yardstick:
+class Baseline:
     """The question that a valid ``placement`` answers.
 
     The solver gets the room that its evictions free, and must admit the gangs for which they were made. Quota that
@@ -165,13 +165,13 @@ class Yardstick:
         self.start = _as_start(without_refused, self.cluster)
         """The placement as a solution for ``cluster``, from which the solver starts."""
 
-    def solve(self, others: Iterable[Yardstick] = (), **options: Any) -> Solution:
+    def solve(self, others: Iterable[Baseline] = (), **options: Any) -> Solution:
         """Solve the question, starting from this placement and from those ``others`` that answer it too.
 
         The result is for ``snapshot``: it has the policy's evictions, and its refused gangs are pending.
         """
-        yardsticks = dict.fromkeys((self, *others))
-        starts = [yardstick.start for yardstick in yardsticks if yardstick.key == self.key and yardstick.start]
+        baselines = dict.fromkeys((self, *others))
+        starts = [baseline.start for baseline in baselines if baseline.key == self.key and baseline.start]
         # Admission alone is asked as the default objectives without their tie-break, which have faster methods.
         is_only_admission = self.objectives == DEFAULT[:1]
         options["fewest_nodes"] = not is_only_admission
