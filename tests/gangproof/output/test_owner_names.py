@@ -133,3 +133,14 @@ def test_an_answer_names_the_release_of_a_system_with_a_stand_in(tmp_path: Path)
     ]
     (tmp_path / "cluster.json").write_text(json.dumps(objects))
     assert str(gangproof.schedule(tmp_path / "cluster.json").release) == "kai 0.9.3, modelled as volcano (a stand-in)"
+
+
+def test_the_message_of_the_scheduler_is_quoted_as_it_is(snapshot: Path) -> None:
+    message = f"no room for ml/{GROUP} at present"
+    objects = json.loads(snapshot.read_text().replace('"cpu": 6', '"cpu": 2'))
+    objects[-1]["status"] = {"conditions": [{"type": "PodScheduled", "status": "False", "message": message}]}
+    snapshot.write_text(json.dumps(objects))
+    for report in (gangproof.explain_pending(snapshot), gangproof.explain_pending(snapshot, "nightly-1")):
+        text = " ".join(str(report).split())
+        assert message in text
+        assert f"ml/{GROUP}" not in text.replace(message, "")
