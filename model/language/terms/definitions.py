@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from model.language.terms.expressions import After, Expr, Ite, Let, Op, Quantified, Read, Symbol
-from model.language.terms.walking import children, copied, free_symbols, walk
+from model.language.terms.walking import children, copied, free_symbols, in_scope, walk
 
 if TYPE_CHECKING:
     from model.language.python.origins import Site
@@ -71,7 +71,17 @@ class Definition:
 
     @functools.cached_property
     def _reads_two_states(self) -> bool:
-        return any(isinstance(each, After) for each in walk(self.body))
+        """The definitions that it uses need no search, because a call of one that did would have been expanded."""
+        seen: set[int] = set()
+        todo = [self.body]
+        while todo:
+            part = todo.pop()
+            if isinstance(part, After):
+                return True
+            if id(part) not in seen:
+                seen.add(id(part))
+                todo += in_scope(part)
+        return False
 
 
 def _variables_in(roots: Iterable[Expr]) -> set[int]:

@@ -66,14 +66,14 @@ def _flag(machine: Machine, action: str) -> VariableBase | None:
 
 
 def _are_defined(updates: Iterable[Update]) -> Expr | None:
-    of = _Definedness().of
+    of = Definedness().of
     checked = (update for update in updates if not update.variable.may_be_undefined)
     return _all(*(_for_all(u.binders, _all(of(u.condition), _if(u.condition, of(u.value)))) for u in checked))
 
 
 def check_action(machine: Machine, action: Action) -> None:
     """Add the property that the guard is defined, and that the writes are wherever they happen."""
-    of = _Definedness().of
+    of = Definedness().of
     with standing_at(action.at):
         guard, writes = action.guard, _are_defined(each for each in action.updates if each.stage is None)
         defined = _for_all(action.symbols, _all(of(guard), _if(guard, writes)))
@@ -97,7 +97,7 @@ def check_property(machine: Machine, claim: Property) -> None:
 
 def definedness_of_property(claim: Property) -> Expr | None:
     """Return the condition under which ``claim`` is defined for all its parameters, or None if it always is."""
-    of = _Definedness().of
+    of = Definedness().of
     parts = [claim.condition] if claim.trigger is None else [claim.trigger, claim.condition]
     with standing_at(claim.at):
         return _for_all(claim.parameters, _all(*map(of, parts)))
@@ -105,7 +105,7 @@ def definedness_of_property(claim: Property) -> Expr | None:
 
 def definedness(expr: Expr) -> Expr | None:
     """Return the condition under which ``expr`` is defined, or None if it always is."""
-    return _Definedness().of(expr)
+    return Definedness().of(expr)
 
 
 def with_definedness(machine: Machine, selected: Collection[str]) -> tuple[str, ...]:
@@ -129,7 +129,7 @@ def _declare(machine: Machine, owner: str, kind: PropertyKind, defined: Expr | N
         machine.properties.append(Property(name, doc, kind, defined, (), at, is_generated=True))
 
 
-class _Definedness:
+class Definedness:
     """Computes the condition under which an expression is defined. None means always."""
 
     def __init__(self) -> None:

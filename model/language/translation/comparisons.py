@@ -3,6 +3,7 @@
 import enum
 import operator
 from collections.abc import Callable
+from fractions import Fraction
 from typing import Any, Final
 
 from model.language.data.queues import ElementQueue
@@ -27,7 +28,7 @@ from model.language.translation.values import (
     sort_of,
     type_of,
 )
-from model.language.vocabulary.shares import Share
+from model.language.vocabulary.shares import Share, share
 
 ORDERINGS: Final[dict[str, Callable[[Any, Any], Any]]] = {
     "<": operator.lt,
@@ -79,7 +80,7 @@ def equal(left: Any, right: Any) -> Any:
         return len(left) == len(right) and both(*map(equal, left, right, strict=True))
     if sort_of(left) is not None and sort_of(left) is sort_of(right):
         return _are_one_element(left, right)
-    left, right = _comparable(*_beside_infinity(left, right))
+    left, right = _comparable(*_with_shares(*_beside_infinity(left, right)))
     return left == right
 
 
@@ -97,6 +98,13 @@ def _beside_infinity(left: Any, right: Any) -> tuple[Any, Any]:
     """Every number compares with infinity as 0 does."""
     if is_infinite(left) or is_infinite(right):
         left, right = (0 if type_of(value) == INT or isinstance(value, Share) else value for value in (left, right))
+    return left, right
+
+
+def _with_shares(left: Any, right: Any) -> tuple[Any, Any]:
+    """Beside a value of the state, a `Fraction` is a share."""
+    if is_symbolic((left, right)):
+        left, right = (share(*v.as_integer_ratio()) if type(v) is Fraction else v for v in (left, right))
     return left, right
 
 
@@ -153,6 +161,7 @@ def ordered(sign: str, left: Any, right: Any) -> Any:
     left, right = _beside_infinity(definite(left), definite(right))
     if not is_symbolic((left, right)):
         return ORDERINGS[sign](left, right)
+    left, right = _with_shares(left, right)
     if sign in (">", ">=") and not (type_of(left) or type_of(right)):
         return ordered(sign.replace(">", "<"), right, left)
     if isinstance(left, Compound) or isinstance(right, Compound):

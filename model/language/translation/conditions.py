@@ -10,7 +10,7 @@ from model.language.data.base import write
 from model.language.python.origins import STAGE, current_site
 from model.language.terms.definitions import define
 from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
-from model.language.terms.partial import Partial, definedness
+from model.language.terms.partial import Partial
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import Kind
 from model.language.terms.types import SortType
@@ -153,7 +153,7 @@ def _kept(name: str, expr: Expr) -> Expr | None:
         return lambda: Read(variable, symbols)
 
     # It is computed in every step, but has to be defined only where it is used.
-    is_defined = definedness(expr)
+    is_defined = reading.definedness.of(expr)
     read_value, read_is_defined = (
         cell_for(expr, name),
         None if is_defined is None else cell_for(is_defined, "is_defined"),

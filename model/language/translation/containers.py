@@ -4,7 +4,9 @@ A change inside a branch applies only where the branch is taken: ``if fits(j): c
 present where ``fits(j)`` holds. So a container needs no joining after the branch, and its aliases stay right.
 """
 
+import collections
 import functools
+import itertools
 import operator
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -18,11 +20,12 @@ from model.language.translation.comparisons import equal, is_symbolic, ordered
 from model.language.translation.conditions import Condition, Symbols, both, either, exists, for_all, named, negation
 from model.language.translation.flow import demand
 from model.language.translation.items import ARBITRARY, Item, Rank
-from model.language.translation.iteration import for_item, items_of
+from model.language.translation.iteration import MAX_VALUES, for_item, items_of
 from model.language.translation.reading import Form, Replan, Scope, current, refuse
 from model.language.translation.values import (
     UNSET,
     Compound,
+    Either,
     choice,
     defined_if,
     definite,
@@ -59,8 +62,6 @@ def _changing[F: Callable[..., Any]](method: F) -> F:
 
 class Container(Compound):
     """What the three kinds share."""
-
-    kind: ClassVar[type]
 
     def __init__(self, items: Iterable[Item] = ()) -> None:
         reading = current()
@@ -127,7 +128,7 @@ class Container(Compound):
 
     def is_subset(self, left: Any, right: Any, *, is_strict: bool) -> Condition:
         """Return ``left <= right``, or ``left < right``."""
-        refuse(f"{self!r} cannot be compared with < or >; use a tuple")
+        refuse(f"{self!r} cannot be compared with < or >; use a tuple of a fixed length")
 
     def copy(self) -> Self:
         """Return a shallow copy."""
@@ -140,9 +141,13 @@ class Container(Compound):
         """Return Python's own container with the same values, for code that is not translated."""
         stored = self.stored()
         if not all(item.is_fixed for item in stored):
-            refuse(f"the contents of this {self.kind.__name__} depend on the state, so only your own code can use it")
+            refuse(
+                f"the contents of this {self.kind.__name__} depend on the state, so a library cannot use it; "
+                "write a comprehension or a for statement"
+            )
         in_order = stored if isinstance(self, Set) else contents.one_by_one(stored)
-        return self.kind(item.value for item in in_order)
+        values = [item.value for item in in_order]
+        return self.kind(dict(values) if isinstance(self, Dict) else values)
 
     # ---- as a part of another value
 
@@ -396,6 +401,28 @@ class Tuple(List):
 
     kind = tuple
 
+    def chosen(self, condition: Expr, other: Any) -> Self:
+        """See `Compound`. Nobody can change either, so items in the same places can be joined, which keeps it short."""
+        mine, theirs = self.stored(), other.stored()
+        if not (_is_prefix(mine) and _is_prefix(theirs)):
+            return super().chosen(condition, other)
+        joined = []
+        for position, pair in enumerate(itertools.zip_longest(mine, theirs)):
+            is_present = choice(condition, *(item is not None and item.is_present for item in pair))
+            values = [item.value for item in pair if item is not None]
+            value = with_name("value", choice(condition, values[0], values[-1]))
+            joined.append(Item(value, (Rank(position),), named("is_present", is_present)))
+        return type(self)(joined)
+
+
+def _is_prefix(items: Sequence[Item]) -> bool:
+    """Whether each item is one value, and they are stored in their order."""
+    ranks = [
+        item.ranks[0].value if len(item.ranks) == 1 and not item.ranks[0].is_descending else None for item in items
+    ]
+    is_numbered = all(type(rank) is int and rank == position for position, rank in enumerate(ranks))
+    return is_numbered and not any(item.symbols for item in items)
+
 
 def sorted_items(items: Sequence[Item], key: Any, *, is_descending: Any) -> list[Item]:
     """Return ``items`` in the order of ``key``, which is None or a translated function."""
@@ -515,7 +542,7 @@ def _leaves(values: Iterable[Any]) -> Iterator[Any]:
 class Dict(Container):
     """A dictionary. The value of each item is a key with its value, and no two items have the same key."""
 
-    kind = dict
+    kind: ClassVar[type] = dict
 
     def __init__(self, items: Iterable[Item] = (), default_factory: Callable[[], Any] | None = None) -> None:
         super().__init__(items)
@@ -574,13 +601,54 @@ class Dict(Container):
     @_changing
     def set_item(self, key: Any, value: Any) -> None:
         """Do ``self[key] = value``."""
+        if isinstance(key, Either) and key.second is not None:  # such as a text: one case for each, so keys stay fixed
+            for condition, one in ((key.condition, key.first), (negation(key.condition), key.second)):
+                with for_item(Item(None, (), condition), may_write=True):
+                    self.set_item(one, value)
+            return
         loops = self._foreign_scopes()
         symbols = tuple(symbol for loop in loops if loop.item for symbol in loop.item.symbols)
         if loops and not self._items and _tells_apart(key, symbols):
             self._add(contents.numbered([(key, value)]))
             return
         value = with_name("value", value)
+        if not is_symbolic(key) and self._has_only_fixed_keys():
+            self._set_fixed_key(key, value)
+            return
         is_new = False if self._has_every_member(key) else negation(self.has(key))
+        self._replace(key, value)
+        if is_new is not False:
+            self._add([Item((key, value), (Rank(0),), is_new)])
+
+    @_changing
+    def change_item(self, key: Any, value: Any) -> None:
+        """Do the assignment of ``self[key] += ...``, whose key has just been read."""
+        if self.default_factory is None:
+            demand(self._has_every_member(key) or self.has(key))
+        self._replace(key, with_name("value", value))
+
+    def _has_only_fixed_keys(self) -> bool:
+        return all(
+            len(item.ranks) == 1 and not item.ranks[0].is_descending and not is_symbolic(item.value[0])
+            for item in self.stored()
+        )
+
+    def _set_fixed_key(self, key: Any, value: Any) -> None:
+        """A key that several branches may insert has one item. Its rank is the time of the insertion."""
+        condition = self._begin_change(keeps_keys=True)
+        now = MAX_VALUES + current().effects  # which is after the keys that it was made with
+        old = next((item for item in self._items if item.value[0] == key), None)
+        if old is None or old.is_present is not True:
+            self._begin_change()
+        if old is None:
+            self._items = [*self._items, Item((key, value), (Rank(now),), condition)]
+            return
+        rank = with_name("position", choice(old.is_present, old.ranks[0].value, now))
+        value = with_name("value", choice(condition, value, old.value[1]))
+        new = Item((old.value[0], value), (Rank(rank),), named("is_present", either(old.is_present, condition)))
+        self._items = [new if item is old else item for item in self._items]
+
+    def _replace(self, key: Any, value: Any) -> None:
         condition = self._begin_change(keeps_keys=True)
 
         def updated(item: Item) -> Item:
@@ -589,8 +657,6 @@ class Dict(Container):
             return replace(item, value=(old_key, with_name("value", new)))
 
         self._items = [updated(item.copy()) for item in self._items]
-        if is_new is not False:
-            self._add([Item((key, value), (Rank(0),), is_new)])
 
     def update(self, source: Any = (), /, **keywords: Any) -> None:
         """As in Python."""
@@ -629,6 +695,46 @@ class Dict(Container):
     def items(self) -> View:
         """As in Python."""
         return View(self, lambda pair: pair)
+
+
+class Counter(Dict):
+    """A ``collections.Counter``."""
+
+    kind = collections.Counter
+
+    @classmethod
+    def of_values(cls, values: Any = ()) -> Counter:
+        """``Counter(values)``."""
+        if isinstance(values, Dict | Mapping):
+            return cls(adopted(values).stored())
+        items = items_of(values)
+        counted = List(items)
+        firsts = (item.where(contents.is_first(item, _equal_to(item, items))) for item in items)
+        return cls(replace(item, value=(item.value, counted.count(item.value))) for item in firsts)
+
+    def get_item(self, key: Any) -> Any:
+        """Return ``self[key]``."""
+        return self.get(key, 0)
+
+    def change_item(self, key: Any, value: Any) -> None:
+        """See `Dict`. Reading a missing key has not inserted it."""
+        self.set_item(key, value)
+
+    def total(self) -> Any:
+        """As in Python."""
+        return contents.total(self.values().stored())
+
+    def update(self, source: Any = (), /, **keywords: Any) -> None:
+        """As in Python."""
+        for pair in contents.one_by_one(Counter.of_values(source).stored()) + contents.numbered([*keywords.items()]):
+            with for_item(pair, may_write=True):
+                self.set_item(pair.value[0], self.get_item(pair.value[0]) + pair.value[1])
+
+
+def _equal_to(item: Item, items: Sequence[Item]) -> list[Item]:
+    """Return the other items that have the value of ``item``."""
+    others = (other.copy() for other in items if other is not item or item.symbols)
+    return [other.where(equal(other.value, item.value)) for other in others]
 
 
 def _tells_apart(key: Any, symbols: Symbols) -> bool:

@@ -2,6 +2,7 @@
 
 import builtins
 import collections
+import fractions
 import functools
 import itertools
 import math
@@ -26,6 +27,7 @@ from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, either, exists, for_all, named, negation
 from model.language.translation.containers import (
     Container,
+    Counter,
     Dict,
     FrozenSet,
     List,
@@ -233,6 +235,8 @@ def product(*iterables: Any, repeat: int = 1) -> Generated:
 
 def _combinations(iterable: Any, r: int) -> Generated:
     values = List(items_of(iterable))
+    if r > 2:  # a symbol for each place would cost as much as all tuples, of which few are combinations
+        return _iterator(List(map(_together, itertools.combinations(contents.one_by_one(values.stored()), r))))
     rows: list[tuple[Item, ...]] = [()]
     for _ in range(r):
         rows = [
@@ -368,6 +372,8 @@ _ALWAYS: Final[dict[str, Callable[..., Any]]] = {
 def _replacements() -> dict[Any, Callable[..., Any]]:
     found: dict[Any, Callable[..., Any]] = {
         dict.fromkeys: _from_keys,
+        collections.Counter: Counter.of_values,
+        fractions.Fraction: _if_needed(fractions.Fraction, lambda amount, total=1: binary(amount, "truediv", total)),
         collections.defaultdict: lambda factory: Dict(default_factory=_key(factory)),
         itertools.chain: _chain,
         itertools.combinations: _combinations,

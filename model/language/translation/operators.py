@@ -337,9 +337,11 @@ class Target:
         owner = self.__owner
         if isinstance(new, _Old) and new.is_addition:
             owner[index] = getattr(operator, f"i{new.operator}")(owner[index], new.amount)
+        elif isinstance(new, _Old) and isinstance(owner, Dict):
+            owner.change_item(index, new.result())
         else:
             new = new.result() if isinstance(new, _Old) else new
-            if type(owner) in (List, Dict):
+            if type(owner) is List or isinstance(owner, Dict):
                 owner.set_item(index, new)
             elif owner_of(type(owner)) is Owner.MODEL:
                 owner[index] = definite(new)
@@ -351,7 +353,7 @@ class Target:
         current().note_effects()
 
     def __delitem__(self, index: Any) -> None:
-        if type(self.__owner) in (List, Dict):
+        if type(self.__owner) is List or isinstance(self.__owner, Dict):
             self.__owner.delete_item(index)
         else:
             check_is_certain()

@@ -13,6 +13,7 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from model.language.python.errors import SpecError, where
+from model.language.terms.partial import Definedness
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import OPEN, Kind, Recording, Stage
 
@@ -97,6 +98,8 @@ class Reading:
     depths: dict[int, tuple[object, int]] = field(default_factory=dict)
     sizes: dict[int, tuple[object, int]] = field(default_factory=dict)
     """By identity, the expressions whose depth or size is known."""
+    definedness: Definedness = field(default_factory=Definedness)
+    """One for the whole body, because each pass of an unrolled loop builds on the expressions of the last."""
     passes: int = 0
     """How many passes have been unrolled."""
     is_finished: bool = False

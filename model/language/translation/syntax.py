@@ -49,10 +49,14 @@ _OPERATORS: Final[dict[type[ast.AST], str]] = {
     ast.In: "in",
     ast.NotIn: "not in",
 }
+_TRY: Final = "'try' cannot be translated; test with 'if', or give a default, as in next(..., None) or table.get(key)"
 _REFUSED: Final[dict[type[ast.AST], str]] = {
-    ast.While: "'while' cannot be translated; give the loop a limit, as in 'for _ in range(MOST): if not ...: break'",
-    ast.Try: "'try' cannot be translated; test the condition with 'if'",
-    ast.TryStar: "'try' cannot be translated; test the condition with 'if'",
+    ast.While: (
+        "'while' cannot be translated; give the loop a limit, as in 'for _ in range(MOST): if not more: break', and "
+        "end it with 'else: assert not more', which reports a limit that is too small"
+    ),
+    ast.Try: _TRY,
+    ast.TryStar: _TRY,
     ast.Global: "'global' changes a Python value that is not part of the state; declare it with m.scalar or m.variable",
 }
 _YIELD: Final = "'yield' cannot be translated; return a list or a generator expression"

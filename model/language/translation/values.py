@@ -10,7 +10,7 @@ import functools
 import math
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from types import SimpleNamespace
-from typing import Any, Final, NoReturn
+from typing import Any, ClassVar, Final, NoReturn
 
 from gangproof.runtime.owners import owner_of
 from model.language.python.errors import SpecError, where
@@ -78,6 +78,8 @@ class Either(NoPythonValue):
 class Compound(NoPythonValue):
     """A list, set or dictionary; see `containers`."""
 
+    kind: ClassVar[type]
+    """The class of Python's for which it stands."""
     _name = ""
 
     def parts(self) -> Iterator[Any]:
@@ -204,6 +206,8 @@ def choice(condition: Condition, first: Any, second: Any) -> Any:
         return Element(symbol, is_held, choice(condition, is_none(first), is_none(second)))
     if is_tuple(first) and type(first) is type(second) and len(first) == len(second):
         return tuple_like(first, [choice(condition, *pair) for pair in zip(first, second, strict=True)])
+    if _is_plain_tuple(first) and _is_plain_tuple(second):
+        first, second = map(_as_compound, (first, second))
     if isinstance(first, Compound) and type(first) is type(second):
         return first.chosen(condition, second)
     if _is_one_ratio(first) and _is_one_ratio(second) and first.is_negated == second.is_negated:
@@ -211,6 +215,18 @@ def choice(condition: Condition, first: Any, second: Any) -> Any:
         ratio = Ratio(ite(condition, one.amount, other.amount), ite(condition, one.total, other.total))
         return Share((ratio,), is_negated=first.is_negated)
     return _either(condition, first, second)
+
+
+def _is_plain_tuple(value: object) -> bool:
+    return type(value) is tuple or (isinstance(value, Compound) and value.kind is tuple)
+
+
+def _as_compound(value: Any) -> Any:
+    """Return a tuple in the form in which its length may depend on the state."""
+    from model.language.translation.containers import Tuple  # which imports this module
+    from model.language.translation.items import numbered
+
+    return Tuple(numbered(value)) if type(value) is tuple else value
 
 
 def _is_one_ratio(value: object) -> bool:

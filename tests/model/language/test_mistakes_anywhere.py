@@ -216,10 +216,10 @@ def test_a_right_is_is_accepted_outside_the_bodies(total: str, reports: Reports)
     assert not any("use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
 
 
-def test_asking_whether_an_optional_element_was_given_needs_a_mark(reports: Reports) -> None:
-    code = "def cost(skipped=None):\n    return 1 if skipped is None else 2\nheld[j] = cost(holder)"
-    assert len(reports(code, "body")) == 1
-    assert reports(code.replace("else 2", "else 2  # intended"), "body") == []
+@pytest.mark.parametrize(("mark", "slips"), [("", 1), ("# intended", 0)])
+def test_asking_whether_an_optional_element_was_given_needs_a_mark(mark: str, slips: int, reports: Reports) -> None:
+    code = f"def cost(skipped=None):\n    return 1 if skipped is None else 2  {mark}\nheld[j] = cost(holder)"
+    assert len(reports(code, "body")) == slips
 
 
 @pytest.mark.no_cover

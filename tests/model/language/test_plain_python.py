@@ -198,6 +198,50 @@ WITH_A_SEQUENCE = {
                 free.next = 9
     """,
     "update": "left = {j: held[j] for j in Job}\nleft.update({a: 7})\nfree.next = sum(left.values())",
+    "a Counter": """
+        import collections
+        c = collections.Counter([home[j] for j in Job if held[j]] + [home[a]])
+        c[home[a]] += 2
+        c.update([home[a]])
+        for i, (n, k) in enumerate(c.items()):
+            pods[a, n] = k + 10 * i
+    """,
+    "fractions": """
+        import fractions
+        holder.next = min(Job, key=lambda j: max(fractions.Fraction(held[j] * w, t) for w, t in ((1, 2), (need[j], 3))))
+    """,
+    "a ratio beside a fraction": """
+        import fractions
+        if held[a] / need[a] > fractions.Fraction(1, 2):
+            held[a] = 8
+    """,
+    "a tuple that grows": """
+        t = ()
+        for j in Job:
+            if held[j]:
+                t += (j,)
+        free.next = len(t) + sum(i * need[j] for i, j in enumerate(t))
+    """,
+    "the best of some combinations": """
+        import itertools
+        down = [j for j in Job if held[j]]
+        best = None
+        for count in range(1, len(down) + 1):
+            for some in itertools.combinations(down, count):
+                if sum(held[j] for j in some) < 4 and (best is None or len(some) > len(best)):
+                    best = some
+        require(best is not None)
+        for i, j in enumerate(best):
+            held[j] = 7 + i
+    """,
+    "texts as keys": """
+        import collections
+        used = collections.defaultdict(int)
+        for j in Job:
+            if held[j]:
+                used['x' if need[j] > 1 else 'y'] += held[j]
+        free.next = sum(i * v for i, v in enumerate(used.values(), 1)) + 100 * used['y']
+    """,
     "a guard in a sequence": "for j in Job:\n    free.next -= held[j]\n    require(free >= -1)",
 }
 REFUSED = {
