@@ -11,6 +11,7 @@ from gangproof import Application, Cluster, Node, Queue, Resources, TaskGroup
 from gangproof.placements.compare.answer.document import shown_warnings
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.helpful_setting import try_settings
+from reference.errors import input_warning
 from reference.manifests import System
 from solver_placement.comparison.allowance import Allowance
 from tests.helpers.gangproof.sample_clusters import read
@@ -71,12 +72,12 @@ def test_a_policy_that_forgets_counted_is_told_so() -> None:
     assert "node.counted" not in answer_of(gangproof.compare(limited, lambda cluster: {}))
 
 
-def test_a_slip_in_a_name_comes_before_the_answer() -> None:
+def test_a_mistake_in_a_name_comes_before_the_answer() -> None:
     report = gangproof.compare(cluster_of((4, 2), (2, 8), name="cpu"), "kubernetes", witness=False)
     for text in (str(report), report._repr_mimebundle_()["text/plain"]):
         assert "'cpu'" in text.splitlines()[0]
         assert text.count("'cpu'") == 1
-    assert "'cpu'" in shown_warnings(replace(report, warnings=(*"abcd", *report.warnings)))[0]
+    assert "'cpu'" in shown_warnings(replace(report, warnings=(*map(input_warning, "abcd"), *report.warnings)))[0]
 
 
 def test_selectors_and_taints_need_only_exported_names() -> None:
