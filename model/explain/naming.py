@@ -19,6 +19,7 @@ from model.language.printing.wording import ATOM
 from model.language.python.origins import Call, Site
 from model.language.python.source import source_of
 from model.language.terms.amendments import OLD
+from model.language.terms.definitions import Definition
 from model.language.terms.expressions import Let
 from model.language.terms.indexing import ComputedElement, bound_symbol
 from model.language.terms.types import INT
@@ -81,7 +82,7 @@ class Naming(HelperWording):
 
     def helper_name(self, expr: Expr) -> str:
         """Return the name that a helper or ``let`` has given to ``expr``, or nothing."""
-        if isinstance(expr, Let) and not expr.definition.is_encoding and expr.definition.stage is None:
+        if isinstance(expr, Let) and _has_users_name(expr.definition):
             return expr.definition.label or expr.definition.name
         return call.code.co_name if (call := self._helpers.get(id(expr))) else ""
 
@@ -119,7 +120,7 @@ class Naming(HelperWording):
             source, named = self._numbers[id(expr)]
             self.parameters.update(named)
             return ast.unparse(source), _SUM if isinstance(source, ast.BinOp) else ATOM
-        if isinstance(expr, Let) and not expr.definition.is_encoding and expr.definition.stage is None:
+        if isinstance(expr, Let) and _has_users_name(expr.definition) and not expr.definition.is_generated:
             return self._indexed(expr.definition.label or expr.definition.name, expr.arguments, env), ATOM
         if expr is not self._defined and (call := self._helpers.get(id(expr))) is not None:
             return self._call_text(call, expr, env), ATOM
@@ -276,3 +277,7 @@ def _maker(function: FunctionType) -> tuple[str, list[object]] | None:
         return None
     held = dict(zip(function.__code__.co_freevars, function.__closure__ or (), strict=True))
     return maker.name, [held[arg.arg].cell_contents for arg in maker.args.args if arg.arg in held]
+
+
+def _has_users_name(definition: Definition) -> bool:
+    return not (definition.is_encoding or definition.is_anonymous) and definition.stage is None

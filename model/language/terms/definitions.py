@@ -35,11 +35,21 @@ class Definition:
     """The call of ``let`` that made it."""
     label: str = ""
     """The name for a reader, if that is another. Stored files do not have it."""
+    is_generated: bool = False
+    """Whether the translation of plain Python has made it, for a large expression. Nor do stored files have this."""
 
     def __call__(self, *first: Expr) -> Expr:
         """Return its value at ``first``. The remaining parameters stand for themselves."""
         arguments = (*first, *self.parameters[len(first) :])
         return self.expanded(arguments) if self._reads_two_states else Let(self, arguments)
+
+    @property
+    def is_anonymous(self) -> bool:
+        """Whether the translation has made it for a part of an expression, to which the user has given no name."""
+        if not self.is_generated or self.origin is None:
+            return self.is_generated
+        code = self.origin.call.code
+        return self.label not in (*code.co_varnames, *code.co_cellvars, *code.co_freevars)
 
     def expanded(self, arguments: tuple[Expr, ...]) -> Expr:
         """Return a copy of the body with ``arguments`` in place of the parameters."""

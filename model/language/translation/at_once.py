@@ -82,7 +82,10 @@ def passes_at_once(loop: Loop, scope: Scope) -> Iterator[Any]:
     reads = [read for read in _reads(used if updates else ()) if read.stage not in earlier]
     if not are_independent(scope.item.symbols, updates, reads):
         if reading.was_core:
-            refuse("with plain Python in it, this action's passes would see each other's writes; declare it anew")
+            refuse(
+                "with a helper in plain Python, the passes of this loop would see each other's writes; declare the "
+                "action anew, and loop over in_order(...), or call the helper before the loop"
+            )
         scope.give_up()
     flow.restore(replace(loop.before, values=loop.before.values | values))
 

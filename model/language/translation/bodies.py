@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Hashable
 
+from gangproof.runtime.owners import Owner, owner_of
 from model.language.python.errors import SpecError
 from model.language.python.redirection import TRANSLATOR
 from model.language.terms.tracing import Kind, Recording
@@ -17,8 +18,9 @@ type Recorder = Callable[[Callable[[Recording], None]], tuple[Recording, object]
 def record_translated(recorder: Recorder, error: SpecError, *, was_core: bool) -> tuple[Recording, object]:
     """Return the recording and the result of a body. ``error`` is why the core has not accepted it."""
     plans: dict[Hashable, Plan] = {}
+    has_bundled_cause = error.at is not None and owner_of(error.at.file) is Owner.BUNDLED
     while True:  # each round gives one loop a more general form
-        reading = Reading(plans, was_core)
+        reading = Reading(plans, was_core, has_bundled_cause=has_bundled_cause)
         tokens = READING.set(reading), TRANSLATOR.set(callback)
         try:
             return recorder(_fuse)

@@ -100,7 +100,7 @@ def named(name: str, expr: Any) -> Any:
     if _depth(expr) > _MAX_DEPTH and (kept := _kept(name, expr)) is not None:
         return kept
     definition = define(current().recording.unique(name), expr, is_encoding=False)
-    return replace(definition, origin=current_site())()
+    return replace(definition, origin=current_site(), label=name, is_generated=True)()
 
 
 def named_in_loops(name: str, expr: Any) -> Any:
@@ -148,7 +148,7 @@ def _kept(name: str, expr: Expr) -> Expr | None:
         return None
 
     def cell_for(value: Expr, label: str) -> Callable[[], Expr]:
-        variable = local_variable(recording.unique(label), sorts, value.type, may_be_undefined=True)
+        variable = local_variable(recording.unique(label), sorts, value.type, label, may_be_undefined=True)
         write(recording, variable, symbols, value, binders=symbols, origin=current_site())
         return lambda: Read(variable, symbols)
 

@@ -5,6 +5,7 @@ present where ``fits(j)`` holds. So a container needs no joining after the branc
 """
 
 import collections
+import contextlib
 import functools
 import itertools
 import operator
@@ -96,7 +97,7 @@ class Container(Compound):
             return functools.reduce(contents.concatenated, parts)
         for scope in self._foreign_scopes():
             if any(self is filled for filled in scope.filled):
-                scope.give_up(Form.UNROLLED)
+                scope.need_sequence_for(self)
             scope.read.append(self)
         return self._items
 
@@ -209,8 +210,12 @@ class Container(Compound):
         for scope in reversed(self._foreign_scopes()):
             if scope.plan is None:
                 refuse("a comprehension or a key must not change a container; use a for statement")
-            if not only_adds or scope.form is not Form.AT_ONCE or any(self is read for read in scope.read):
+            if not only_adds:
                 scope.give_up(Form.UNROLLED)
+            if id(self) in scope.added:
+                continue
+            if scope.form is not Form.AT_ONCE or any(self is read for read in scope.read):
+                scope.need_sequence_for(self)
             scope.filled.append(self)
         for view in self._views:
             view._is_stale = True
@@ -221,12 +226,16 @@ class Container(Compound):
         condition: Condition = named("condition", both(*(c for c in path if all(c is not old for old in self._path))))
         return condition
 
-    def _add(self, new: Sequence[Item]) -> None:
+    def add_items(self, new: Sequence[Item]) -> None:
         """Put ``new`` at the end."""
         condition = self._begin_change(only_adds=True)
         added = [replace(item, is_present=both(condition, item.is_present)) for item in new]
         added = [replace(item, value=with_name("value", item.value)) for item in added if item.is_present is not False]
         loops = self._foreign_scopes()
+        if loops and id(self) in loops[0].added:
+            if len(loops) > 1:
+                loops[0].give_up(Form.UNROLLED)
+            loops.pop().added[id(self)] += added
         if not loops:
             self._items = contents.concatenated(self._items, added)
             return
@@ -237,6 +246,14 @@ class Container(Compound):
         symbols = tuple(symbol for loop in loops for symbol in loop.item.symbols)
         added = [replace(item, ranks=(*ranks, *item.ranks), symbols=(*symbols, *item.symbols)) for item in added]
         self._items = contents.concatenated(self._items, added)
+
+    @contextlib.contextmanager
+    def extended_by(self, earlier: Item) -> Iterator[None]:
+        """Inside the block, it also has what ``earlier`` passes have added. Then it is as before."""
+        before = self._items
+        self._items = contents.concatenated(before, [earlier])
+        yield
+        self._items = before
 
     def _drop(self, is_dropped: Callable[[Item], Condition]) -> None:
         condition = self._begin_change()
@@ -325,12 +342,12 @@ class List(Container):
     @_changing
     def append(self, value: Any) -> None:
         """As in Python."""
-        self._add(contents.numbered([value]))
+        self.add_items(contents.numbered([value]))
 
     @_changing
     def extend(self, values: Any) -> None:
         """As in Python."""
-        self._add(items_of(values))
+        self.add_items(items_of(values))
 
     @_changing
     def insert(self, index: Any, value: Any) -> None:
@@ -499,12 +516,12 @@ class Set(Container):
     @_changing
     def add(self, value: Any) -> None:
         """As in Python."""
-        self._add(contents.numbered([value]))
+        self.add_items(contents.numbered([value]))
 
     @_changing
     def update(self, values: Any) -> None:
         """As in Python."""
-        self._add(items_of(values))
+        self.add_items(items_of(values))
 
     @_changing
     def difference_update(self, values: Any) -> None:
@@ -609,7 +626,7 @@ class Dict(Container):
         loops = self._foreign_scopes()
         symbols = tuple(symbol for loop in loops if loop.item for symbol in loop.item.symbols)
         if loops and not self._items and _tells_apart(key, symbols):
-            self._add(contents.numbered([(key, value)]))
+            self.add_items(contents.numbered([(key, value)]))
             return
         value = with_name("value", value)
         if not is_symbolic(key) and self._has_only_fixed_keys():
@@ -618,7 +635,7 @@ class Dict(Container):
         is_new = False if self._has_every_member(key) else negation(self.has(key))
         self._replace(key, value)
         if is_new is not False:
-            self._add([Item((key, value), (Rank(0),), is_new)])
+            self.add_items([Item((key, value), (Rank(0),), is_new)])
 
     @_changing
     def change_item(self, key: Any, value: Any) -> None:

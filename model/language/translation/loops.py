@@ -40,6 +40,7 @@ def passes(source: Any, name: str, assigned: tuple[str, ...], may_break: bool) -
         return
     plan = reading.plan_for("for")
     scope = Scope(plan, _form(plan, items[0]), items[0])
+    scope.names = {name: value for (owner, name), value in before.values.items() if owner is frame}
     if scope.form is Form.UNROLLED:
         yield from _unrolled(loop, items, plan)
     else:

@@ -36,6 +36,8 @@ class Plan:
     form: Form = Form.AT_ONCE
     sorts: dict[str, type[Sort]] = field(default_factory=dict)
     """For a name that is None before the loop, the sort of the element that it holds later."""
+    collections: set[str] = field(default_factory=set)
+    """The names of the lists and sets to which its passes add, and which they also read."""
     error: Exception | None = None
     """The error that has ended a simpler form, if any."""
 
@@ -59,6 +61,20 @@ class Scope:
     read: list[Any] = field(default_factory=list)
     """Those that its pass has read."""
 
+    names: dict[str, Any] = field(default_factory=dict)
+    """For a loop, the values that the names of its function had before it."""
+    added: dict[int, list[Any]] = field(default_factory=dict)
+    """For a staged loop, what its pass has added to each of `Plan.collections`, by the identity of that."""
+
+    def need_sequence_for(self, container: object) -> NoReturn:
+        """Read the body again, because a pass depends on what earlier ones have added to ``container``."""
+        assert self.plan is not None
+        name = next((name for name, value in self.names.items() if value is container), None)
+        if name is None or name in self.plan.collections:
+            self.give_up(Form.UNROLLED)
+        self.plan.collections.add(name)
+        self.give_up(Form.STAGED)
+
     def give_up(self, next_form: Form | None = None) -> NoReturn:
         """Read the body again, with a more general form of this loop."""
         self.demote(next_form)
@@ -79,6 +95,8 @@ class Reading:
     plans: dict[Hashable, Plan]
     was_core: bool
     """Whether a variation reads the body again, and the core had accepted it before."""
+    has_bundled_cause: bool = field(default=False, kw_only=True)
+    """Whether the core has stopped at a line of a bundled spec. A user's body that led there may be in core words."""
     is_alive: bool = True
     """False from a ``return``, ``break`` or ``continue`` to the end of its branch."""
     has_sequence: bool = False

@@ -7,6 +7,7 @@ for j in sorted(Job, key=rank):             placed, stopped = local(0), local(Fa
                                                     placed.next = ite(placed == 2, placed, placed + 1)
 """
 
+import contextlib
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
@@ -23,6 +24,7 @@ from model.language.terms.variables import local_variable
 from model.language.terms.walking import conjunction
 from model.language.translation import flow
 from model.language.translation.conditions import both, exists, negation
+from model.language.translation.containers import List, Set
 from model.language.translation.items import ARBITRARY, Item, Rank, declaration_of, is_in_order_of_sort
 from model.language.translation.passes import Loop, one_pass
 from model.language.translation.reading import Place, Replan, Scope, current
@@ -36,7 +38,7 @@ class _Carried:
     def __init__(self, name: str, value: Any, sort: type[Sort] | None) -> None:
         self._name, self._sort, self._type = name, sort, type_of(value)
         unique = current().recording.unique(name)
-        self._variable = local_variable(unique, (sort,) if sort else (), self._type or BOOL)
+        self._variable = local_variable(unique, (sort,) if sort else (), self._type or BOOL, name)
         self.write(value)
 
     def can_hold(self, value: Any) -> bool:
@@ -54,6 +56,35 @@ class _Carried:
         write(recording, self._variable, symbols, new, binders=symbols, condition=condition, origin=current_site())
 
 
+class _Collected:
+    """A local variable that says which passes have added their own element to a list or a set."""
+
+    def __init__(self, name: str, scope: Scope) -> None:
+        self.container, self._scope = scope.names[name], scope
+        is_plain = type(self.container) in (List, Set) and not self.container.options
+        is_outermost = current().scopes == [scope]  # so that the variable starts empty
+        if not (is_plain and is_outermost and scope.item.value is scope.item.symbols[0]):
+            scope.give_up()
+        self._variable = local_variable(current().recording.unique(name), (type(scope.item.value),), BOOL, name)
+        symbols = fresh(self._variable.sorts)
+        write(current().recording, self._variable, symbols, lift(False), binders=symbols, origin=current_site())
+        scope.added[id(self.container)] = []
+
+    def read(self) -> Item:
+        """Return the elements that have been added so far, in the order of the loop."""
+        item: Item = self._scope.item.copy()
+        return replace(item, is_present=Read(self._variable, item.symbols))
+
+    def write(self, element: Symbol) -> None:
+        """End the pass of ``element``. A loop that adds anything else must be unrolled."""
+        recording, added = current().recording, self._scope.added[id(self.container)]
+        if len(added) != 1 or added[0].value is not element or added[0].symbols:
+            self._scope.give_up()
+        condition = conjunction(tuple(recording.conditions))
+        is_added = lift(added[0].is_present)
+        write(recording, self._variable, (element,), is_added, condition=condition, origin=current_site())
+
+
 def staged_passes(loop: Loop, scope: Scope) -> Iterator[Any]:
     """Run the one pass of ``loop``, inside a loop of stages."""
     reading = current()
@@ -63,6 +94,7 @@ def staged_passes(loop: Loop, scope: Scope) -> Iterator[Any]:
     reading.scopes.append(scope)
     carried = _carried_names(loop, scope)
     stopped = _Carried("stopped", False, None) if loop.may_break else None
+    collected = [_Collected(name, scope) for name in sorted(scope.plan.collections)]
     reading.begin_stage(outer)
     item = _begin_passes(loop, scope, outer)
 
@@ -72,7 +104,10 @@ def staged_passes(loop: Loop, scope: Scope) -> Iterator[Any]:
     is_running = both(negation(stopped.read()) if stopped else True, item.is_present)
     recording.conditions.extend(flow.as_path(is_running))
     path = tuple(recording.conditions)
-    yield from one_pass(loop, replace(item, is_present=True))
+    with contextlib.ExitStack() as stack:
+        for elements in collected:
+            stack.enter_context(elements.container.extended_by(elements.read()))
+        yield from one_pass(loop, replace(item, is_present=True))
 
     end = flow.merged([*(replace(state, result=True) for state in loop.breaks), flow.capture(loop.frame, False)])
     if end is None:
@@ -81,11 +116,15 @@ def staged_passes(loop: Loop, scope: Scope) -> Iterator[Any]:
     changed = [place for place in loop.assigned if end.values[place] is not start[place]]
     for place in changed:
         _keep(place, end.values[place], start[place], carried.get(place), scope)
+    for elements in collected:
+        elements.write(item.value)
     if stopped is not None:
         stopped.write(end.result)
     recording.conditions[:] = loop.before.path
     reading.scopes.pop()
     reading.begin_stage(outer)
+    for elements in collected:
+        elements.container.add_items([elements.read()])
 
     values = {place: carried[place].read() if place in carried else Unknown(scope) for place in changed}
     after = replace(loop.before, values=loop.before.values | values)

@@ -6,9 +6,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
+from gangproof.runtime.owners import owner_of
 from model.language.data.queues import ElementQueue
 from model.language.data.subsets import choose_subset
 from model.language.machine.stages import in_order, then
+from model.language.python.errors import where as user_line
 from model.language.terms.expressions import lift
 from model.language.terms.operators import boolean, integer
 from model.language.terms.sorts import is_sort
@@ -71,6 +73,8 @@ class _Block:
 
 def _when(condition: Any) -> _Block:
     recording("when()", Kind.ACTION)
+    reading = current()
+    reading.was_core |= reading.has_bundled_cause and owner_of(user_line().file).is_users
     return _Block(boolean(definite(condition), "when()"))
 
 

@@ -242,6 +242,22 @@ WITH_A_SEQUENCE = {
                 used['x' if need[j] > 1 else 'y'] += held[j]
         free.next = sum(i * v for i, v in enumerate(used.values(), 1)) + 100 * used['y']
     """,
+    "a list that its loop reads": """
+        chosen = [a]
+        if free:
+            for j in sorted(Job, key=lambda j: -held[j]):
+                if sum(need[k] for k in chosen) + need[j] > 2 + free:
+                    break
+                chosen.append(j)
+        free.next = sum(i * need[j] for i, j in enumerate(chosen))
+    """,
+    "a set that its loop reads": """
+        seen = set()
+        for j in Job:
+            if held[j] > len(seen):
+                seen.add(j)
+            steps[j] += len(seen)
+    """,
     "a guard in a sequence": "for j in Job:\n    free.next -= held[j]\n    require(free >= -1)",
 }
 REFUSED = {
