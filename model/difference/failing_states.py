@@ -11,7 +11,7 @@ import numpy as np
 from model.difference.graphs import Mask, ending_at, graph_of, leaving, mask_of, reached, reaching
 from model.difference.sides import FAILED, Side
 from model.explore.traces.steps import Numbers
-from model.lowering.lower import Event, EventKind, Instance, Program
+from model.lowering.lower import Event, EventKind, LoweredInstance, Program
 from model.results.node import Node
 
 _FAULTS: Final = (EventKind.RANGE, EventKind.WRITE)
@@ -99,7 +99,7 @@ def _endless(side: Side, inside: Mask) -> Mask:
     return side.graph.cyclic(inside.view(np.uint8), side.budget.part()).view(np.bool_)
 
 
-def _condition(program: Program, instance: Instance, event: Event) -> Node:
+def _condition(program: Program, instance: LoweredInstance, event: Event) -> Node:
     """The condition under which the step of ``instance`` is possible and has the ``event``."""
     graph, clash, overflow = program.graph, instance.write_fault, instance.range_fault
     if event.kind is EventKind.WRITE:

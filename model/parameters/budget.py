@@ -16,7 +16,7 @@ class OutOfWork(BaseException):
 
 
 @dataclass
-class Budget:
+class WorkBudget:
     """``spent`` is the work so far, in the units of `model.parameters.cost`, which are about seconds.
 
     Choices depend on work and never on the clock, so an answer does not depend on the load.

@@ -8,7 +8,7 @@ from typing import Final
 from gangproof.runtime.deadline import OutOfTime
 from model.language import Machine, SpecError
 from model.parameters.assumption import AssumptionError
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.cost import cost_to_build
 from model.parameters.points import Build, Point
 from model.parameters.rejections import is_crash, original_error
@@ -40,7 +40,7 @@ class Failure:
         return isinstance(self.cause, SpecError)
 
 
-def machine_at(build: Build, point: Point, budget: Budget) -> Machine | Failure:
+def machine_at(build: Build, point: Point, budget: WorkBudget) -> Machine | Failure:
     """Build the spec at ``point``, and add the work to ``budget``. No limit of that is checked."""
     budget.spent += COST_TO_CALL
     try:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from model.language import Machine
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.building import Failure, machine_at
 from model.parameters.declarations import Declarations, declarations_at, is_tested_early
 from model.parameters.points import Build, Point
@@ -30,7 +30,9 @@ class _StandIn(Machine):
 class Trials:
     """``machine`` is the spec at ``given``. Only a full build shows whether it ``derives_defaults``."""
 
-    def __init__(self, build: Build, given: Point, machine: Machine, budget: Budget, *, derives_defaults: bool) -> None:
+    def __init__(
+        self, build: Build, given: Point, machine: Machine, budget: WorkBudget, *, derives_defaults: bool
+    ) -> None:
         self._build: Final = build
         self._given: Final = given
         self._machine: Final = machine

@@ -15,7 +15,7 @@ import z3
 
 from model.language import Const
 from model.language.terms.types import Domain
-from model.lowering.lower import Instance, Program
+from model.lowering.lower import LoweredInstance, Program
 from model.parameters.smt.arithmetic import LOGIC, BitVectors, Formula, Integers, words_for
 from model.results.node import Node
 
@@ -155,11 +155,11 @@ class Encoding:
         ]
         return self.words.every(parts)
 
-    def is_enabled(self, instance: Instance, view: View) -> Formula:
+    def is_enabled(self, instance: LoweredInstance, view: View) -> Formula:
         """Every conjunct of its guard holds."""
         return self.words.every([self.holds(c, view) for c in instance.conjuncts])
 
-    def sound(self, instance: Instance, view: View) -> list[Formula]:
+    def sound(self, instance: LoweredInstance, view: View) -> list[Formula]:
         """Its step is no fault."""
         false = self.program.graph.false
         return [z3.Not(self.holds(f, view)) for f in (instance.write_fault, instance.range_fault) if f is not false]

@@ -20,7 +20,7 @@ from model.explore.symmetry.classes import alike
 from model.language import Machine, SpecError
 from model.language.terms.types import SortType, domain_type
 from model.lowering.ground import parts
-from model.lowering.lower import Instance, Program
+from model.lowering.lower import LoweredInstance, Program
 from model.parameters.smt.arithmetic import Formula
 from model.prove.encoding import Encoding
 from model.semantics import Semantics
@@ -81,7 +81,7 @@ def _independent(program: Program, check: Callable[[], None]) -> dict[int, list[
     return found if sum(map(len, found.values())) <= MAX_PAIRS else {}
 
 
-def _reads(instance: Instance) -> frozenset[int]:
+def _reads(instance: LoweredInstance) -> frozenset[int]:
     """The cells that decide whether and how the step is taken."""
     roots = (*instance.conjuncts, instance.write_fault, instance.range_fault, *(w.value for w in instance.writes))
     return frozenset(n.value for n in parts(roots) if n.op == "cell")

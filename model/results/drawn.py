@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.exclusion import Exclusion
 from model.results.json_types.sets import DrawsJson, SmallValuesJson, UndeclaredViolationJson
 from model.results.wording import format_values, listed

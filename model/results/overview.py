@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Details, Labelled, Table
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.language.terms.components import SortDeclaration
 from model.language.terms.types import describe_domain
 from model.language.terms.variables import VariableBase

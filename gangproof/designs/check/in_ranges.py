@@ -18,7 +18,7 @@ from gangproof.runtime.deadline import Deadline
 from model.results.verdict import Verdict
 
 if TYPE_CHECKING:
-    from model.parameters.budget import Budget
+    from model.parameters.budget import WorkBudget
 
 
 class Ranges(ParameterSearch):
@@ -54,10 +54,10 @@ class Ranges(ParameterSearch):
         return rows_of_ranges(self._instance, verdict, quiet.explore, _budget_of(quiet), time_limit, names=quiet.names)
 
 
-def _budget_of(exploration: Exploration) -> Budget:
-    from model.parameters.budget import Budget
+def _budget_of(exploration: Exploration) -> WorkBudget:
+    from model.parameters.budget import WorkBudget
 
-    return Budget(
+    return WorkBudget(
         Deadline(exploration.time_limit, exploration.stop),
         exploration.tell,
         max_memory=exploration.max_memory,

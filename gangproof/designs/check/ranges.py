@@ -13,7 +13,7 @@ from gangproof.runtime.errors import UsageError, UserError
 from model.explore.explorer import unexplored
 from model.language import Machine
 from model.language.printing.describe import describe
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.family.kept_state import kept_state
 from model.parameters.points import RELOADING, Build, Reload
 from model.parameters.ranges.check import RangeCheck
@@ -36,7 +36,9 @@ def typical_machine(instance: Instance) -> Machine:
     return instance.given().machine
 
 
-def check_ranges(instance: Instance, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]) -> Verdict:
+def check_ranges(
+    instance: Instance, explore: Callable[..., Verdict], budget: WorkBudget, names: Sequence[str]
+) -> Verdict:
     """Check the properties ``names``, or all, for every set of values. ``explore`` checks one machine."""
     fixed = instance.without_ranges
     if why := why_not_repeatable(instance):
@@ -65,7 +67,7 @@ def rows_of_ranges(
     instance: Instance,
     verdict: Verdict,
     explore: Callable[..., Verdict],
-    budget: Budget,
+    budget: WorkBudget,
     time_limit: float | None,
     *,
     names: Sequence[str],
@@ -73,13 +75,13 @@ def rows_of_ranges(
     """Search the ranges of ``verdict`` again, for the verdict of each property at each set."""
     from model.parameters.ranges.census import Census
     from model.parameters.ranges.outcomes import OutcomeSurvey, columns
-    from model.parameters.ranges.rows import Checked, rows_of
+    from model.parameters.ranges.rows import BuiltSet, rows_of
 
     if why := why_not_repeatable(instance):
         raise UsageError(why)
     question = question_of(instance)
     census = Census(question, OutcomeSurvey(question, explore, budget, names), budget)
-    checked = [Checked(question.build, {**question.given, **p.scope.parameters}, p.machine) for p in verdict.scopes]
+    checked = [BuiltSet(question.build, {**question.given, **p.scope.parameters}, p.machine) for p in verdict.scopes]
     return rows_of(census, columns, checked, time_limit)
 
 

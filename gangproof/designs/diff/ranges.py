@@ -21,7 +21,7 @@ from model.difference.over_ranges.plain import Compare
 from model.difference.scopes import uncompared
 from model.language import Machine
 from model.parameters.assumption import Assumption
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Point, built
 from model.parameters.ranges.excluded import budget_for_excluded
 from model.parameters.ranges.question import Question
@@ -34,7 +34,7 @@ def diff_ranges(
     sides: Sequence[Side],
     typical: tuple[Machine, Machine],
     compare: Compare,
-    budget: Budget,
+    budget: WorkBudget,
     names: Sequence[str],
     assume: Condition | None,
 ) -> Difference:

@@ -13,7 +13,7 @@ from typing import Final
 from model.difference import Difference
 from model.difference.facts import Fact, FactKind, facts_of
 from model.difference.tally import Tally
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.results.doubts import hidden_deadlocks
 from model.results.verdict import Outcome
 
@@ -42,7 +42,7 @@ class Sample:
         return self._work_left > 0
 
     @contextlib.contextmanager
-    def paying(self, budget: Budget) -> Iterator[None]:
+    def paying(self, budget: WorkBudget) -> Iterator[None]:
         """Take the work of the block from that of the sample, and not from ``budget``."""
         before = budget.spent  # an inner block has given its work back, so none is taken twice
         try:

@@ -23,7 +23,7 @@ from model.difference.tally import summary_of
 from model.explore import Progress
 from model.language import Machine
 from model.language.terms.components import DEFAULT_SCOPE, Scope
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.results.drawn import Draws
 from model.results.verdict import Outcome
 from specs._support.assuming import assuming, is_excluded, nearest_included
@@ -84,12 +84,12 @@ class DiffSearch(abc.ABC):
     def run(self) -> Difference:
         """Return one difference for all the sets that this search covers."""
 
-    def _budget(self) -> Budget:
+    def _budget(self) -> WorkBudget:
         options = self._options
         deadline = Deadline(options.time_limit, options.stop)
-        return Budget(deadline, options.tell, max_memory=options.max_memory, max_states=options.max_states)
+        return WorkBudget(deadline, options.tell, max_memory=options.max_memory, max_states=options.max_states)
 
-    def _compare(self, old: Machine, new: Machine, budget: Budget) -> Difference:
+    def _compare(self, old: Machine, new: Machine, budget: WorkBudget) -> Difference:
         """The plain diff of all properties."""
         return difference(
             old,
@@ -231,7 +231,7 @@ class _Ranges(DiffSearch):
 
         options = self._options
 
-        def compare(old: Machine, new: Machine, budget: Budget) -> Difference:
+        def compare(old: Machine, new: Machine, budget: WorkBudget) -> Difference:
             return options.selected(self._compare(old, new, budget))
 
         return diff_ranges(self._sides, self.machines, compare, self._budget(), options.names, options.assume)

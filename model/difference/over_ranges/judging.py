@@ -19,18 +19,18 @@ from model.difference.scopes import uncompared
 from model.difference.tally import Tally
 from model.language import Machine
 from model.language.terms.components import Scope
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Point
 from model.parameters.ranges.census import Census
 from model.parameters.ranges.chart import Chart
-from model.parameters.ranges.rows import Checked, rows_of
+from model.parameters.ranges.rows import BuiltSet, rows_of
 from model.parameters.ranges.set_counts import SetCounts
 
 
 def difference_in_ranges(
     pair: SpecPair,
     compare: Compare,
-    budget: Budget,
+    budget: WorkBudget,
     names: Sequence[str],
     typical: tuple[Machine, Machine],
 ) -> DifferenceInRanges:
@@ -68,7 +68,7 @@ def difference_in_ranges(
         ended_by=ended_by,
     )
     checked = [
-        Checked(build, part.point, machine)
+        BuiltSet(build, part.point, machine)
         for part in parts
         for build, machine in zip((pair.build_old, pair.build_new), part.machines, strict=True)
     ]

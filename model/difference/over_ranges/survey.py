@@ -17,14 +17,14 @@ from model.difference.same_values import restatement_of
 from model.difference.tally import greatest_changes
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Point, built
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.chart import Chart
 from model.parameters.ranges.circuit import Sets
-from model.parameters.ranges.opening import Opened, open_or_narrow
 from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
+from model.parameters.ranges.symbolic_build import Opened, open_or_narrow
 
 _TOLD: Final = (
     FactKind.BROKE,
@@ -86,7 +86,7 @@ class BothOpened:
 class _Meanwhile:
     """Compares a set now and then during a long search by diagrams, which has no result for any set until it ends."""
 
-    def __init__(self, plain: PlainDiffs, box: Box, budget: Budget) -> None:
+    def __init__(self, plain: PlainDiffs, box: Box, budget: WorkBudget) -> None:
         self._plain: Final = plain
         self._budget: Final = budget
         self._points: Final = map(box.point, box.in_random_order())
@@ -105,7 +105,7 @@ class ChangeSurvey:
 
     accepted: Final = Fact(FactKind.BOTH)
 
-    def __init__(self, pair: SpecPair, plain: PlainDiffs, budget: Budget, names: Sequence[str]) -> None:
+    def __init__(self, pair: SpecPair, plain: PlainDiffs, budget: WorkBudget, names: Sequence[str]) -> None:
         self._pair: Final = pair
         self._plain: Final = plain
         self._tally: Final = plain.tally

@@ -14,7 +14,7 @@ from model.difference.over_ranges.failures import in_doubt
 from model.difference.over_ranges.runs import AnyRun, RunSearch, SymbolicSide
 from model.difference.restating import former
 from model.language import PropertyKind
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.box import Box
 from model.parameters.ranges.chart import Chart, inhabited
 from model.parameters.ranges.circuit import Sets
@@ -39,7 +39,7 @@ def chart_of(
     box: Box,
     olds: Sequence[OpenProgram],
     news: Sequence[OpenProgram],
-    budget: Budget,
+    budget: WorkBudget,
     meanwhile: Callable[[], None] = lambda: None,
 ) -> Chart[Fact]:
     """Each spec has a program for each path through its comparisons. ``meanwhile`` is called often.

@@ -15,7 +15,7 @@ from model.explore.kernels import opcodes as op
 from model.explore.layout import Layout
 from model.explore.packing import PackedProgram
 from model.lowering.ground import fixed_cells
-from model.lowering.lower import Instance
+from model.lowering.lower import LoweredInstance
 from model.results.node import Node
 
 # The kinds of registers, as their sizes in bytes.
@@ -87,7 +87,7 @@ def conditions_code(layout: Layout, bits: Sequence[Node], counted: Sequence[tupl
     return code.finish()
 
 
-def _always_moves(instance: Instance) -> bool:
+def _always_moves(instance: LoweredInstance) -> bool:
     """Whether some write is certain to change its cell."""
     known = fixed_cells(instance.conjuncts)
     for write in instance.writes:
@@ -276,7 +276,7 @@ class _Assembler:
 
     # ---- steps
 
-    def step(self, instance: Instance, mask: int) -> None:
+    def step(self, instance: LoweredInstance, mask: int) -> None:
         """Write the successors that ``instance`` gives the states of ``mask``."""
         keep, add = [-1] * self._layout.words, [0] * self._layout.words
         patches = []

@@ -20,7 +20,7 @@ from model.explore.search.search import Search
 from model.explore.traces.recover import Recovery
 from model.lowering.ground import fixed_cells
 from model.lowering.grounding import Grounder
-from model.lowering.lower import Instance, Program, Write
+from model.lowering.lower import LoweredInstance, Program, Write
 from model.results.coverage import Idle, Stuck
 from model.results.node import Node
 
@@ -85,7 +85,7 @@ class IdleConditions:
             return self._graph.false
         return self._graph.both([self.some_step_is_idle, self.no_step_moves])
 
-    def _nothing_changes(self, instance: Instance) -> Node:
+    def _nothing_changes(self, instance: LoweredInstance) -> Node:
         """The condition under which the instance, if enabled, leaves the state unchanged."""
         graph = self._graph
         known = fixed_cells(instance.conjuncts)

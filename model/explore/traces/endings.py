@@ -16,7 +16,7 @@ from model.explore.search.events import Occurrence
 from model.explore.search.search import Search
 from model.explore.traces.changes import Changes
 from model.explore.traces.steps import Numbers, Steps
-from model.lowering.lower import Event, EventKind, Instance
+from model.lowering.lower import Event, EventKind, LoweredInstance
 from model.results.node import Node
 
 _STEP_KINDS = (EventKind.STEP, EventKind.RANGE, EventKind.WRITE)
@@ -137,7 +137,7 @@ class Finder:
             np.concatenate([f.marks for f in found]),
         )
 
-    def _occurs(self, event: Event, instance: Instance) -> Node | None:
+    def _occurs(self, event: Event, instance: LoweredInstance) -> Node | None:
         """The condition under which ``event`` occurs in a step of ``instance``; None if it never does."""
         program = self._search.program
         graph = program.graph

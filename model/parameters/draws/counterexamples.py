@@ -14,7 +14,7 @@ from model.explore import Exploration, simulate
 from model.explore.coverage.endless import shows_a_sign
 from model.explore.walks.walks import batch_size
 from model.language import Machine, SpecError
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.cost import SearchCost, cost_to_build
 from model.parameters.points import Build, Point, built
 from model.parameters.tuples import items_of
@@ -72,7 +72,7 @@ class Finder:
         self,
         build: Build,
         given: Point,
-        budget: Budget,
+        budget: WorkBudget,
         *,
         takes_walks: bool = True,
         seeks_hidden_deadlocks: bool = False,

@@ -14,13 +14,13 @@ from typing import Final
 
 from gangproof.runtime.deadline import OutOfRoom
 from model.language import SpecError
-from model.parameters.budget import Budget, OutOfWork
+from model.parameters.budget import OutOfWork, WorkBudget
 from model.parameters.draws.parts import Parts
 from model.parameters.draws.search import round_robin
 from model.parameters.ranges.deciding import Decision
 from model.parameters.ranges.explicit import ExplicitSearch
 from model.parameters.ranges.findings import Findings
-from model.parameters.ranges.opening import Opened
+from model.parameters.ranges.symbolic_build import Opened
 
 _PER_BATCH: Final = 0.3
 """The work for one batch, in the units of `parameters.cost`, which are about seconds."""
@@ -34,7 +34,7 @@ type Sample = tuple[Decision, int]
 class Sampler:
     """The box of ``parts``, which is ``opened``. ``decisions`` has a search of each program. Raises OutOfWork."""
 
-    def __init__(self, parts: Parts, opened: Opened, budget: Budget) -> None:
+    def __init__(self, parts: Parts, opened: Opened, budget: WorkBudget) -> None:
         self.parts: Final = parts
         self.rejects_some: Final = opened.rejects_some
         self.decisions: Final[list[Decision]] = []

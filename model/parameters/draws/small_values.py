@@ -27,9 +27,9 @@ from model.parameters.points import Point, sizes_of, value_of
 from model.parameters.ranges.box import Box, parameter_of
 from model.parameters.ranges.deciding import Decision
 from model.parameters.ranges.findings import Findings, Summary
-from model.parameters.ranges.opening import open_or_narrow
 from model.parameters.ranges.program import NeedsValues
 from model.parameters.ranges.spot_checks import Differs, spot_check
+from model.parameters.ranges.symbolic_build import open_or_narrow
 from model.parameters.tuples import items_of
 from model.results.drawn import SmallValues
 

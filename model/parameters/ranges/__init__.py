@@ -8,13 +8,13 @@ The idea is to call the function once, with a stand-in for each number. The stan
     require(used + cpu <= quota)
 
 becomes a guard that reads ``cpu`` and ``quota`` from two extra cells of the state, which no action writes. We call this
-*opening* the numbers, and the result a *program*. One search of the program, from an initial state for each set, then
+*symbolic evaluation*, and the result a *program*. One search of the program, from an initial state for each set, then
 covers all sets. If Python itself compares a number, as in ``if quota > 2:``, each outcome gets a program of its own.
 
 Why HOLDS then covers every set:
 
-1. The program is the spec at each set. `opening` and `program` make it, and `model.parameters.family` has the argument
-   that the function cannot tell a stand-in from a number in any other way than by those comparisons.
+1. The program is the spec at each set. `symbolic_build` and `program` make it, and `model.parameters.family` has the
+argument that the function cannot tell a stand-in from a number in any other way than by those comparisons.
 2. No set is left out. If the function needs a real value, as ``range(nodes)`` does, or if anything else goes wrong,
    `cover` takes the values of that parameter one after another. At worst that ends in a plain check of each set.
 3. The search is exhaustive. There are two engines, and `deciding` chooses the faster. `explicit` runs the usual

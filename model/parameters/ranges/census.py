@@ -13,7 +13,7 @@ from typing import Final, Protocol
 
 from gangproof.runtime.deadline import OUT_OF_MEMORY, OutOfRoom, OutOfTime
 from gangproof.runtime.diagnostic import Diagnostic
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.building import COST_TO_CALL
 from model.parameters.points import Point
 from model.parameters.ranges.box import Box, Numbers
@@ -89,7 +89,7 @@ class Census[FactT: Hashable, BuildT: WithPrograms](Cover[BuildT]):
 
     _record: FactReceiver[FactT]
 
-    def __init__(self, question: Question, survey: Survey[FactT, BuildT], budget: Budget) -> None:
+    def __init__(self, question: Question, survey: Survey[FactT, BuildT], budget: WorkBudget) -> None:
         super().__init__(budget)
         self._question: Final = question
         self.survey: Final = survey

@@ -16,7 +16,7 @@ import abc
 from collections.abc import Mapping, Sequence
 from typing import Final, Protocol
 
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Point
 from model.parameters.ranges.box import Box, Numbers, parameter_of
 from model.parameters.ranges.lengths import default_lengths
@@ -42,7 +42,7 @@ class WithPrograms(Protocol):
 class Cover[BuildT: WithPrograms](abc.ABC):
     """Gives each set to `_cover_set`, or as part of a box to `_cover_at_once`."""
 
-    def __init__(self, budget: Budget) -> None:
+    def __init__(self, budget: WorkBudget) -> None:
         self.budget: Final = budget
         self.by_value: Final[dict[str, str | None]] = {}
         """The parameters that no program stands for, with the reason if the user can remove it."""

@@ -14,7 +14,7 @@ from typing import Final
 
 from gangproof.runtime.deadline import OutOfRoom
 from model.language import SpecError
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.box import Box
 from model.parameters.ranges.explicit import ExplicitSearch
 from model.parameters.ranges.findings import Findings
@@ -41,7 +41,12 @@ class Decision:
     """The search of ``box``, which lies within that of ``opened``. ``findings`` stay true if a budget ends it."""
 
     def __init__(
-        self, opened: OpenProgram, box: Box, budget: Budget, findings: Findings, explorer: ExplicitSearch | None = None
+        self,
+        opened: OpenProgram,
+        box: Box,
+        budget: WorkBudget,
+        findings: Findings,
+        explorer: ExplicitSearch | None = None,
     ) -> None:
         self.findings: Final = findings
         self.opened: Final = opened

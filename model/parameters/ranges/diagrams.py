@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof.runtime.deadline import OUT_OF_MEMORY, OutOfRoom
 from model.explore.search.memory import available_memory
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.circuit import Circuit, Sets
 from model.parameters.ranges.program import OpenProgram
@@ -42,7 +42,7 @@ class _Usage:
     """What all searches of one manager have counted."""
 
     manager: BDDManager
-    budget: Budget
+    budget: WorkBudget
     meanwhile: Callable[[], None]
     items: int = 0
     steps: int = 0
@@ -73,7 +73,7 @@ class Diagrams:
     Half of the memory is for nodes, and beyond it an operation raises MemoryError. The other half is for `count_item`.
     """
 
-    def __init__(self, opened: OpenProgram, box: Box, budget: Budget, meanwhile: Callable[[], None]) -> None:
+    def __init__(self, opened: OpenProgram, box: Box, budget: WorkBudget, meanwhile: Callable[[], None]) -> None:
         self._box: Final = box
         memory = min(budget.memory, available_memory() - _TO_START) // 2
         if memory < _BYTES_PER_NODE * 1_000:

@@ -9,7 +9,7 @@ from typing import Final
 
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UserError
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.check import RangeCheck
 from model.parameters.ranges.question import Question
 from model.results.covered import ExcludedSets
@@ -21,17 +21,17 @@ _MAX_STATES: Final = 1_000_000
 """At one set. The assumption may be there to leave out the sets that are too large."""
 
 
-def budget_for_excluded(budget: Budget) -> Budget:
+def budget_for_excluded(budget: WorkBudget) -> WorkBudget:
     """The limits for the count, once ``budget`` has paid for the answer itself."""
     work = max(_LEAST_WORK, 2 * budget.spent)
     deadline = Deadline(budget.deadline.left, stop=lambda: budget.deadline.stop() or own.spent > work)
     max_states = min(budget.max_states or _MAX_STATES, _MAX_STATES)
-    own: Budget = replace(budget, deadline=deadline, spent=0.0, max_states=max_states)
+    own: WorkBudget = replace(budget, deadline=deadline, spent=0.0, max_states=max_states)
     return own
 
 
 def with_excluded(
-    verdict: Verdict, others: Question, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]
+    verdict: Verdict, others: Question, explore: Callable[..., Verdict], budget: WorkBudget, names: Sequence[str]
 ) -> Verdict:
     """Add to ``verdict`` what is found in ``others``, the question with the opposite assumption."""
     covered = verdict.ranges

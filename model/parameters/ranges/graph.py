@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 
 from gangproof.runtime.deadline import OutOfRoom, out_of_states
 from model.language import Const
-from model.lowering.lower import BUILT_IN_EVENTS, Instance
-from model.parameters.budget import Budget
+from model.lowering.lower import BUILT_IN_EVENTS, LoweredInstance
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.evaluation import Evaluation
@@ -34,7 +34,7 @@ class Edge(NamedTuple):
 class StateGraph:
     """Finds the states that ``diagrams.sets`` reach."""
 
-    def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: Budget) -> None:
+    def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: WorkBudget) -> None:
         self.diagrams: Final = diagrams
         self.none: Final = diagrams.circuit.false
         self._opened: Final = opened
@@ -162,7 +162,7 @@ class StateGraph:
             self._budget.tell(f"{len(self.successors):,} states of many sets at once")
         return edges
 
-    def _steps(self, state: int, instance: Instance, guard: Sets) -> Iterator[Edge]:
+    def _steps(self, state: int, instance: LoweredInstance, guard: Sets) -> Iterator[Edge]:
         clashes = guard & self.where(instance.write_fault, state)
         leaves = guard & ~clashes & self.where(instance.range_fault, state)
         valid = guard & ~clashes & ~leaves

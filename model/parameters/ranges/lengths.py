@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from gangproof.runtime.deadline import Deadline
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Point, built
 from model.parameters.ranges.box import default_items
 from model.parameters.ranges.question import Question
@@ -32,7 +32,7 @@ def lengths_of(question: Question, deadline: Deadline) -> dict[str, int] | None:
     for point in _points(question):
         deadline.check()
         if machine := built(question.build, point):
-            trials = Trials(question.build, point, machine, Budget(deadline), derives_defaults=False)
+            trials = Trials(question.build, point, machine, WorkBudget(deadline), derives_defaults=False)
             shape = Shape(trials.brief, point, machine, question.defaults)
             return {name: count for name in question.tables if (count := shape.count_of(name))}
     return None

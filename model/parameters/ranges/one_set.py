@@ -9,7 +9,7 @@ from gangproof.runtime.deadline import OutOfRoom, as_stop
 from gangproof.runtime.errors import UsageError
 from model.explore.search.initial import NoInitialState
 from model.language import Machine
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.building import Failure, machine_at
 from model.parameters.cost import SearchCost
 from model.parameters.points import Build, Point
@@ -45,7 +45,7 @@ class PlainCosts:
         self.most_steps = max(self.most_steps, steps)
 
 
-def build_set(build: Build, given: Point, point: Point, budget: Budget) -> Machine | Rejection:
+def build_set(build: Build, given: Point, point: Point, budget: WorkBudget) -> Machine | Rejection:
     """Raises UsageError if the spec fails at ``point`` in another way than by rejecting it."""
     machine = machine_at(build, {**given, **point}, budget)
     if not isinstance(machine, Failure):
@@ -63,7 +63,7 @@ def search_set[T](search: Callable[[], T], point: Point) -> T | Rejection:
         return Rejection(point, error)
 
 
-def charge(machine: Machine, verdict: Verdict, budget: Budget) -> None:
+def charge(machine: Machine, verdict: Verdict, budget: WorkBudget) -> None:
     """Count the work of the search that gave ``verdict``."""
     budget.spent += SearchCost(machine).of(verdict.coverage.distinct_states, verdict.coverage.transitions)
 

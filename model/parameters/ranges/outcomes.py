@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from model.language import PropertyKind
 from model.lowering.amounts import counted_costs
 from model.lowering.validity import Undecided
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Point
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.cases import cases_of
@@ -23,10 +23,10 @@ from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.lengths import lengths_of
 from model.parameters.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
-from model.parameters.ranges.opening import Opened, open_or_narrow
 from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
 from model.parameters.ranges.symbolic import SymbolicSearch
+from model.parameters.ranges.symbolic_build import Opened, open_or_narrow
 from model.parameters.ranges.totals import CostCounter
 from model.parameters.ranges.trivial import checking_nothing
 from model.results.costs import size_of
@@ -56,7 +56,7 @@ ACCEPTED: Final = Result("", Outcome.HOLDS)
 class Outcomes:
     """Searches ``opened`` when it is created, and has the sets with each result."""
 
-    def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: Budget) -> None:
+    def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: WorkBudget) -> None:
         self.opened: Final = opened
         self.search: Final = SymbolicSearch(opened, diagrams, budget)
         self.sets: Final = self.search.sets
@@ -70,7 +70,7 @@ class Outcomes:
         """For each property, the sets with each outcome."""
         self.doubtful: Final = diagrams.circuit.some(sets[Outcome.UNKNOWN] for sets in self.of.values())
 
-    def _outcomes(self, name: str, budget: Budget) -> dict[Outcome, Sets]:
+    def _outcomes(self, name: str, budget: WorkBudget) -> dict[Outcome, Sets]:
         graph = self.search.graph
         violated, unknown = self.search.violating.get(name, graph.none), self.search.undecided.get(name, graph.none)
         holding = self.sets & ~violated & ~unknown & self.cases.get(("property", name), self.sets)
@@ -93,7 +93,7 @@ class OutcomeSurvey:
     accepted: Final = ACCEPTED
 
     def __init__(
-        self, question: Question, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]
+        self, question: Question, explore: Callable[..., Verdict], budget: WorkBudget, names: Sequence[str]
     ) -> None:
         self._question: Final = question
         self._explore: Final = explore

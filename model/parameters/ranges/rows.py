@@ -22,7 +22,7 @@ MAX_ROWS: Final = 100_000
 """Enough for any plot, and they take a few seconds."""
 
 
-class Checked(NamedTuple):
+class BuiltSet(NamedTuple):
     """The ``machine`` that ``build`` gave for these ``values`` when the result was computed."""
 
     build: Build
@@ -33,7 +33,7 @@ class Checked(NamedTuple):
 def rows_of[FactT: Hashable](
     census: Census[FactT, Any],
     columns: Callable[[Set[FactT]], dict[str, object]],
-    checked: Sequence[Checked],
+    checked: Sequence[BuiltSet],
     time_limit: float | None,
 ) -> list[dict[str, object]]:
     """The parameters of each accepted set, and the ``columns`` for its facts. It warns if that is not every set."""

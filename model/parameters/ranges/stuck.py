@@ -13,10 +13,10 @@ from dataclasses import dataclass, replace
 
 from model.explore import Exploration
 from model.explore.coverage.audit import never_true
-from model.explore.search.budget import Budget as SearchBudget
+from model.explore.search.budget import Budget
 from model.language import Machine
 from model.lowering.lower import Program
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.cost import SearchCost
 from model.parameters.progress import is_about_being_stuck
 from model.parameters.ranges.findings import Case
@@ -31,7 +31,7 @@ class UsualRuns:
     """What can happen in ``nearest``, the plain check of the first set that the spec accepts."""
 
     nearest: ScopeVerdict
-    budget: Budget
+    budget: WorkBudget
 
     def marked(self, machine: Machine, verdict: Verdict) -> Verdict:
         """Record what is missing in each violation of ``verdict`` that is about being stuck."""
@@ -72,7 +72,7 @@ class UsualRuns:
         if not coverage.complete:
             return {}
         guards = _guards_of_calls(search.program)
-        impossible = never_true(search, guards, SearchBudget(search))
+        impossible = never_true(search, guards, Budget(search))
         return {call: call not in impossible for call in guards}
 
 

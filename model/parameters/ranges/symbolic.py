@@ -8,7 +8,7 @@ from typing import Final
 
 from gangproof.runtime.deadline import OUT_OF_MEMORY, OutOfRoom
 from model.explore.coverage.endless import explains_a_missed_end
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.diagrams import Diagrams
@@ -19,7 +19,7 @@ from model.parameters.ranges.program import OpenProgram
 
 
 def search_symbolically(
-    opened: OpenProgram, box: Box, budget: Budget, findings: Findings, meanwhile: Callable[[], None] = lambda: None
+    opened: OpenProgram, box: Box, budget: WorkBudget, findings: Findings, meanwhile: Callable[[], None] = lambda: None
 ) -> None:
     """Decide ``box``. Raises OutOfRoom, OutOfTime or OutOfWork, and ``findings`` then stays incomplete.
 
@@ -36,7 +36,7 @@ def search_symbolically(
 class SymbolicSearch:
     """Finds the reachable states when it is created."""
 
-    def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: Budget) -> None:
+    def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: WorkBudget) -> None:
         self._opened: Final = opened
         self._program: Final = opened.program
         self._diagrams: Final = diagrams

@@ -15,7 +15,7 @@ from model.language import Property, PropertyKind
 from model.lowering.ground import Graph, parts
 from model.lowering.trivial import GOALS, demanded, is_audited, may_be_valid
 from model.lowering.validity import counterexample
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.graph import StateGraph
 from model.parameters.ranges.program import OpenProgram
@@ -25,7 +25,9 @@ _COST_PER_NODE: Final = 5e-5
 """To put a question to z3, which takes longer than its answer."""
 
 
-def checking_nothing(opened: OpenProgram, states: StateGraph, claim: Property, holding: Sets, budget: Budget) -> Sets:
+def checking_nothing(
+    opened: OpenProgram, states: StateGraph, claim: Property, holding: Sets, budget: WorkBudget
+) -> Sets:
     """Those of the sets ``holding`` at which ``claim`` checks nothing. Raises Undecided."""
     if not is_audited(replace(claim, must_apply=claim.name in opened.required)):
         return states.none

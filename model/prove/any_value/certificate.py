@@ -22,7 +22,7 @@ from model.language import Const, Machine
 from model.language.storage.lineage import present_release
 from model.language.terms.properties import BUILT_IN, NO_FAULT
 from model.lowering.ground import parts
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Build
 from model.parameters.ranges.program import NeedsValues, OpenProgram
 from model.parameters.smt.solving import Deadline, OutOfTime
@@ -133,7 +133,7 @@ def _confirmed_sections(
     """The section of each program, and its number of lemmas. Raises NotCertified unless cvc5 confirms them."""
     try:
         # The order of a program's expressions depends on its properties, so it is opened as verification will.
-        opened = open_layout(build, decided.opened.layout, names, Budget(deadline))
+        opened = open_layout(build, decided.opened.layout, names, WorkBudget(deadline))
     except OutOfTime:
         raise NotCertified("no time is left for cvc5") from None
     sections = []
@@ -263,7 +263,7 @@ def _check(certified: Certified, build: Build, machine: Machine, deadline: Deadl
     not_fixed = [name for name in machine.parameters if name not in layouts[0].fixed]
     if (problem := _of_another_spec(certified, layouts, machine, examples=not_fixed)) is not None:
         return _unsolved(certified, Answer.REFUSED, problem)
-    budget = Budget(deadline)
+    budget = WorkBudget(deadline)
     covered = [open_layout(build, layout, certified.claims, budget) for layout in layouts]
     programs = [program for opened in covered for program in opened.programs]
     stated = _stated_sections(certified)

@@ -13,7 +13,7 @@ from typing import Any, Final
 from model.language import Const, Machine, SpecError
 from model.language.terms.open_values import term_of
 from model.lowering.lower import Program, lower
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.family.large_values import LargeValues
 from model.parameters.points import Build, Point, built, value_of
 from model.parameters.ranges.box import Numbers
@@ -35,7 +35,9 @@ _COMPARED: Final = 12
 """Of the explored states, spread from the first to the deepest. One takes up to a twentieth of a second."""
 
 
-def compare_each_path(build: Build, opened: OpenLayout, budget: Budget, given: Machine | None = None) -> list[Machine]:
+def compare_each_path(
+    build: Build, opened: OpenLayout, budget: WorkBudget, given: Machine | None = None
+) -> list[Machine]:
     """Compare each program at one set, and return the plain machines. Raises Unreadable if one differs.
 
     ``given`` is the user's own machine for the example of the layout, where ``cpu=1`` may stand for ``cpu=1,1,1``.
@@ -53,7 +55,7 @@ def compare_each_path(build: Build, opened: OpenLayout, budget: Budget, given: M
     return machines
 
 
-def compare_at_large_values(build: Build, opened: OpenLayout, budget: Budget) -> None:
+def compare_at_large_values(build: Build, opened: OpenLayout, budget: WorkBudget) -> None:
     """Compare with machines from a new load of the spec's file, as a proof for any size does. Raises Unreadable."""
     layout = opened.layout
 
@@ -70,7 +72,7 @@ def compare_at_large_values(build: Build, opened: OpenLayout, budget: Budget) ->
     LargeValues(build, layout.values, (), layout.open, point_near, mismatch).check()
 
 
-def difference(opened: OpenProgram, numbers: Numbers, plain: Machine, budget: Budget) -> str | None:
+def difference(opened: OpenProgram, numbers: Numbers, plain: Machine, budget: WorkBudget) -> str | None:
     """Say how ``plain`` differs from the open program at the set ``numbers``, if it is seen to."""
     where = format_values(opened.box.point(numbers))
     named = dict(zip(opened.cells, numbers, strict=True))
@@ -85,7 +87,7 @@ def difference(opened: OpenProgram, numbers: Numbers, plain: Machine, budget: Bu
     shared = [claim.name for claim in claims(opened.program) if not claim.is_goal]
     open_behaviour, plain_behaviour = _Behaviour(opened.program, shared), _Behaviour(program, shared)
     of_numbers = dict(zip(open_behaviour.cells[-len(numbers) :], numbers, strict=True))
-    states = Stepper(program, (), Budget(budget.deadline)).explore(initial_states(program), _EXPLORED).states
+    states = Stepper(program, (), WorkBudget(budget.deadline)).explore(initial_states(program), _EXPLORED).states
     for row in states[:: 1 + len(states) // _COMPARED].tolist():
         state = dict(zip(plain_behaviour.cells, row, strict=True))
         if open_behaviour.in_state(state | of_numbers) != plain_behaviour.in_state(state):

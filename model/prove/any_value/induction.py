@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from model.lowering.ground import parts
-from model.parameters.budget import Budget, OutOfWork
+from model.parameters.budget import OutOfWork, WorkBudget
 from model.parameters.ranges.program import OpenProgram
 from model.parameters.smt.solving import OutOfTime, ask_also, limited_work, work_done
 from model.prove.any_value.encoding import OpenEncoding, is_nonlinear
@@ -26,7 +26,7 @@ from model.prove.strengthen.consecution import State
 from model.prove.strengthen.learn import Learned, Learner, Lemma
 
 _Z3_WORK_PER_UNIT: Final = 3_000_000
-"""z3's resource units in one unit of a `Budget`, which is about a second."""
+"""z3's resource units in one unit of a `WorkBudget`, which is about a second."""
 _COST_PER_OBLIGATION: Final = 0.02
 """To state a claim or a lemma for z3, which does not count that."""
 _SHARE_PER_QUERY: Final = 0.7
@@ -53,7 +53,7 @@ class Attempt:
 
 
 def attempt_induction(
-    opened: OpenProgram, claims: Sequence[Claim], sampler: Sampler, budget: Budget, share_for_guesses: float = 1.0
+    opened: OpenProgram, claims: Sequence[Claim], sampler: Sampler, budget: WorkBudget, share_for_guesses: float = 1.0
 ) -> Attempt:
     """Prove as many of ``claims`` as the budget allows. A time limit keeps what is proved by then.
 
@@ -76,7 +76,7 @@ class _Induction:
     """One pass with one encoding, which adds its results to ``attempt``."""
 
     def __init__(
-        self, encoding: OpenEncoding, guesses: OpenGuesses, sampler: Sampler, budget: Budget, attempt: Attempt
+        self, encoding: OpenEncoding, guesses: OpenGuesses, sampler: Sampler, budget: WorkBudget, attempt: Attempt
     ) -> None:
         self._encoding: Final = encoding
         self._guesses: Final = guesses

@@ -11,13 +11,13 @@ from model.language import Machine
 from model.language.terms.open_values import names_in_term, term_of
 from model.language.terms.properties import NO_FAULT
 from model.language.terms.sizes import Term
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.family.regions import Regions, negated
 from model.parameters.family.terms import term_text
 from model.parameters.points import Build, followers, sizes_of
 from model.parameters.ranges.box import UNBOUNDED, Box, Numbers, parameter_of
-from model.parameters.ranges.opening import open_or_narrow
 from model.parameters.ranges.program import NeedsValues, OpenProgram
+from model.parameters.ranges.symbolic_build import open_or_narrow
 from model.parameters.tuples import items_of
 from model.prove.claims import Claim, claims
 from model.results.proof_extent import AnySize, FixedSizes, OpenValue
@@ -79,7 +79,7 @@ class OpenLayout:
         return tuple(member[number] for number in box.ranges)
 
 
-def open_layout(build: Build, layout: Layout, properties: Sequence[str], budget: Budget) -> OpenLayout:
+def open_layout(build: Build, layout: Layout, properties: Sequence[str], budget: WorkBudget) -> OpenLayout:
     """Open ``layout`` for these ``properties``. Raises NeedsValues with a parameter that cannot be open."""
     opened = open_or_narrow(build, layout.box(), budget, [*properties, *NO_FAULT])
     for program in opened.programs[1:]:

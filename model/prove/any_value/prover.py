@@ -14,7 +14,7 @@ from typing import Final
 
 from model.language import Machine, PropertyKind
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Build
 from model.parameters.ranges.program import VALUE_PREFIX, NeedsValues, OpenProgram
 from model.parameters.smt.solving import Deadline, OutOfTime
@@ -51,7 +51,7 @@ from model.results.verdict import Outcome, PropertyVerdict
 from model.results.wording import format_values, listed
 
 _GIVEN_WORK: Final = 30.0
-"""For the induction in the given layout, in the units of a `Budget`. Most proofs take a tenth of it."""
+"""For the induction in the given layout, in the units of a `WorkBudget`. Most proofs take a tenth of it."""
 _SHARE_FOR_GUESSES: Final = 0.3
 """Of that work. Lemmas that take longer are nearly always accidents of the samples."""
 _FURTHER_WORK: Final = 20.0
@@ -111,11 +111,11 @@ class Proofs:
 
 def prove_any_value(question: Question, deadline: Deadline, tell: Callable[[str], None], effort: int = 1) -> Proof:
     """Answer ``question``. ``effort`` multiplies the work. At ``deadline``, the answer has what is known by then."""
-    return _Prover(question, Budget(deadline, tell), effort).prove()
+    return _Prover(question, WorkBudget(deadline, tell), effort).prove()
 
 
 class _Prover:
-    def __init__(self, question: Question, budget: Budget, effort: int) -> None:
+    def __init__(self, question: Question, budget: WorkBudget, effort: int) -> None:
         self._question: Final = question
         self._budget: Final = budget
         self._effort: Final = effort

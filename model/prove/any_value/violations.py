@@ -10,7 +10,7 @@ from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.language import Machine, SpecError
 from model.language.terms.properties import NO_FAULT
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Build, Point, built
 from model.results.claimed import Claimed, Method, SearchElsewhere
 from model.results.progress_lines import EarlyVerdict
@@ -37,7 +37,7 @@ class Violations:
     As in `check`, a faulty step or an undefined expression counts whatever is selected.
     """
 
-    def __init__(self, build: Build, given: Point, names: Collection[str], budget: Budget) -> None:
+    def __init__(self, build: Build, given: Point, names: Collection[str], budget: WorkBudget) -> None:
         self._build: Final = build
         self._given: Final = given
         self._names: Final = names

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from model.language import Const
 from model.lowering.ground import parts
-from model.lowering.lower import Instance, Program, Write
+from model.lowering.lower import LoweredInstance, Program, Write
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.contents import (
     FilePart,
@@ -35,7 +35,7 @@ class _Step(NamedTuple):
 
     call: str
     guard: Node
-    instance: Instance
+    instance: LoweredInstance
 
 
 class Definitions:

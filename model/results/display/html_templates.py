@@ -17,7 +17,7 @@ from jinja2 import ChoiceLoader, Environment, FileSystemBytecodeCache, PackageLo
 from jinja2.bccache import Bucket
 
 from gangproof.output.html import data_uri
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.display.charts import bars, gantt, sequence
 from model.results.trace import Value, show, summary
 from model.results.wording import assignment, typed

@@ -8,7 +8,7 @@ import gangproof
 from gangproof import Between, Outcome
 from gangproof.runtime.deadline import Deadline
 from model.language import Machine, Sort, all_, require
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.draws.counterexamples import Finder
 from model.parameters.draws.search import DrawnSearch
 from model.parameters.family.open_family import _subject
@@ -37,7 +37,7 @@ def test_draws_ranges_and_proofs_agree_on_the_shape(spec):
     instance = Instance.parse(spec)
     family = ordinary_family(instance)
     build, given, deadline = family.build, family.parameters, Deadline(None)
-    finder = Finder(build, given, Budget(deadline))
+    finder = Finder(build, given, WorkBudget(deadline))
     space = DrawnSearch(finder, max_states=1, fired=(), machine=family.machine, derives_defaults=False).space
     drawn = {name: value_of(length, given) for name, length in space.lengths.items()}
 

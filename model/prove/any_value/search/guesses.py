@@ -15,7 +15,7 @@ import numpy as np
 
 from model.language.terms.open_values import is_open, term_of
 from model.lowering.ground import parts
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.box import is_finite
 from model.parameters.ranges.program import OpenProgram
 from model.prove.any_value.encoding import is_nonlinear
@@ -51,7 +51,7 @@ class Refuted(Exception):
 class OpenGuesses:
     """The `Guesses` of a learner for ``opened``. They end once ``budget`` has spent ``end``."""
 
-    def __init__(self, opened: OpenProgram, sampler: Sampler, budget: Budget, end: float) -> None:
+    def __init__(self, opened: OpenProgram, sampler: Sampler, budget: WorkBudget, end: float) -> None:
         self._opened: Final = opened
         self._sampler: Final = sampler
         self._budget: Final = budget

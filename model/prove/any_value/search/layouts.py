@@ -14,7 +14,7 @@ from typing import Final
 from model.language import Machine
 from model.language.data.mappings import MappingTable
 from model.language.terms.sizes import Term
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.points import Build, built, value_of
 from model.parameters.shape import Shape
 from model.parameters.trials import Trials
@@ -28,7 +28,7 @@ _MAX_GROWN: Final = 8
 class Layouts:
     """The layouts of ``build`` around the numeric parameters ``values``, at which it gives ``machine``."""
 
-    def __init__(self, build: Build, values: Values, machine: Machine, budget: Budget) -> None:
+    def __init__(self, build: Build, values: Values, machine: Machine, budget: WorkBudget) -> None:
         self._values: Final = values
         self._machine: Final = machine
         self._budget: Final = budget

@@ -16,7 +16,7 @@ import numpy as np
 from model.language import Const
 from model.lowering.ground import parts
 from model.lowering.lower import Program
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.box import Numbers
 from model.parameters.ranges.program import OpenProgram
 from model.prove.claims import Claim
@@ -47,7 +47,7 @@ class Explored:
 class Stepper:
     """Takes all steps of ``program`` from many states at once, and watches ``claims``."""
 
-    def __init__(self, program: Program, claims: Sequence[Claim], budget: Budget) -> None:
+    def __init__(self, program: Program, claims: Sequence[Claim], budget: WorkBudget) -> None:
         steps = GroundSteps(program)
         self._budget: Final = budget
         self._names: Final = [claim.name for claim in claims]

@@ -8,7 +8,7 @@ from typing import Final
 
 import numpy as np
 
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.box import Numbers, parameter_of
 from model.parameters.ranges.program import OpenProgram
 from model.prove.any_value.search.runs import Stepper, initial_states_of
@@ -31,7 +31,7 @@ _SHRINKING_WORK: Final = 1.5
 class Sampler:
     """Watches ``claims`` in all sets that it explores. ``hits`` has for each claim the sets in which it has failed."""
 
-    def __init__(self, opened: OpenProgram, claims: Sequence[Claim], budget: Budget) -> None:
+    def __init__(self, opened: OpenProgram, claims: Sequence[Claim], budget: WorkBudget) -> None:
         self._opened: Final = opened
         self._budget: Final = budget
         self._stepper: Final = Stepper(opened.program, claims, budget)

@@ -13,12 +13,12 @@ from model.language import (
     SpecError,
 )
 from model.language.terms.components import DEFAULT_SCOPE
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges.cases import cases_of
 from model.parameters.ranges.explicit import ExplicitSearch
 from model.parameters.ranges.findings import Findings, Summary
-from model.parameters.ranges.opening import open_box
 from model.parameters.ranges.symbolic import search_symbolically
+from model.parameters.ranges.symbolic_build import open_box
 from model.results.basis import Basis
 from model.results.merging import entered_blocks
 from model.results.verdict import Outcome, ScopeVerdict
@@ -45,7 +45,7 @@ def summary_of(verdict):
 
 def compare(recipe):
     """Return the properties that some sets violate, and others do not."""
-    spec, budget = spec_of(recipe), Budget(Deadline(None))
+    spec, budget = spec_of(recipe), WorkBudget(Deadline(None))
     checks = {numbers: plain_check(spec, numbers) for numbers in itertools.product(*BOX.ranges.values())}
     verdicts = {numbers: check and check.verdict for numbers, check in checks.items()}
     entered = {numbers: entered_blocks(check) for numbers, check in checks.items() if check}

@@ -11,7 +11,7 @@ from gangproof.runtime.deadline import Deadline, OutOfTime
 from model.language import Machine, SpecError
 from model.language.terms.open_values import BOUNDS, names_in_term
 from model.language.terms.sizes import Term
-from model.parameters.budget import Budget, OutOfWork
+from model.parameters.budget import OutOfWork, WorkBudget
 from model.parameters.cost import cost_to_build
 from model.parameters.family.paths import Path, UnsupportedUse, paths
 from model.parameters.family.regions import Region, Regions
@@ -46,7 +46,7 @@ class Opened:
         return bool(self.rejected) or any(program.machine.initial_constraints for program in self.programs)
 
 
-def open_box(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) -> Opened:
+def open_box(build: Build, box: Box, budget: WorkBudget, names: Sequence[str] = ()) -> Opened:
     """Open ``box``, for the properties ``names`` or for all. Raises NeedsValues."""
     regions = _RegionsOfBox(box, budget.deadline)
     accepting: list[tuple[Machine, Region, Numbers]] = []
@@ -71,7 +71,7 @@ def open_box(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) 
     return Opened(programs, rejected, may_require=selected & required)
 
 
-def open_or_narrow(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) -> Opened:
+def open_or_narrow(build: Build, box: Box, budget: WorkBudget, names: Sequence[str] = ()) -> Opened:
     """Like `open_box`, but NeedsValues names one parameter."""
     try:
         return open_box(build, box, budget, names)
@@ -79,7 +79,7 @@ def open_or_narrow(build: Build, box: Box, budget: Budget, names: Sequence[str] 
         raise _narrowed(needs, build, box, budget) from None
 
 
-def _narrowed(needs: NeedsValues, build: Build, box: Box, budget: Budget) -> NeedsValues:
+def _narrowed(needs: NeedsValues, build: Build, box: Box, budget: WorkBudget) -> NeedsValues:
     """``needs``, for one of its parameters: one that does not open even alone, or else that with the fewest sets."""
     suspects = sorted(needs.parameters, key=lambda name: (box.varying([name]).count, name))
     if len(suspects) > 1:
@@ -91,7 +91,7 @@ def _narrowed(needs: NeedsValues, build: Build, box: Box, budget: Budget) -> Nee
     return NeedsValues(suspects[:1], needs.advice)
 
 
-def _paths(build: Build, box: Box, regions: Regions, budget: Budget) -> list[Path]:
+def _paths(build: Build, box: Box, regions: Regions, budget: WorkBudget) -> list[Path]:
     def call(**numbers: Any) -> Machine:
         return build(**{**box.given, **box.point(list(numbers.values()))})
 
