@@ -9,7 +9,7 @@ from typing import Final
 
 from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Application, Caveat, Cluster, Effect, TaskGroup
-from reference.errors import InputError, input_warning, shorten
+from reference.errors import InputCode, InputError, input_warning, shorten
 from reference.parsing.document import Field
 from reference.parsing.unread_columns import unread_caveat
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
@@ -68,7 +68,8 @@ class Trace:
     def with_doubts(self, warnings: Sequence[Diagnostic]) -> Trace:
         """Return the same with these warnings about columns, which put every job in doubt."""
         caveats = (*self.caveats, *map(unread_caveat, warnings))
-        return replace(self, warnings=(*self.warnings, *warnings), caveats=caveats)
+        doubts = (Diagnostic(InputCode.CAVEAT, warning.message, place=warning.place) for warning in warnings)
+        return replace(self, warnings=(*self.warnings, *doubts), caveats=caveats)
 
     def with_assumption(self, text: str, file: str) -> Trace:
         """Return the same with a way in which the jobs differ from those of the log. The answer lists it."""
@@ -111,7 +112,10 @@ class Skipped:
     def _warning(self, cause: str, jobs: int) -> Diagnostic:
         line, text = self._first[cause]
         share = f"{self.causes[cause]:,} of {jobs + self.causes.total():,} rows"
-        return input_warning(f"skipped {share}, this one first: {text}", self._file, line, cause=text)
+        message = f"skipped {share}, this one first: {text}"
+        if cause in self._unreadable:
+            return input_warning(message, self._file, line, code=InputCode.CAVEAT, is_doubt=True, cause=text)
+        return input_warning(message, self._file, line, cause=text)
 
 
 def whole_row(record: Row | int, numbers: Iterable[str], delimiter: str) -> Row:
