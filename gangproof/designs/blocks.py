@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.display.runs import run_of
 from model.results.exclusion import Exclusion
 from model.results.leading import MainVerdict

@@ -10,7 +10,7 @@ from typing import Any, Final, TypedDict
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Lines, Section, Table
 from gangproof.output.json_views import View, each
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from gangproof.runtime.errors import UsageError
 from model.language.terms.parameters import spelled
 from model.results.wording import typed

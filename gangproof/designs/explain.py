@@ -12,8 +12,8 @@ from gangproof.designs.json import steps_json
 from gangproof.designs.specs import Spec, check_properties, current_machine, header, takes_parameters
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline
-from gangproof.output.text import counted
 from gangproof.runtime.arguments import bytes_of
+from gangproof.runtime.english import counted
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress, states
 from model.explain.guards import Enabling, explain_call

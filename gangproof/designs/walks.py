@@ -12,9 +12,9 @@ from gangproof.designs.check.exploring import explained
 from gangproof.designs.specs import Spec, machine, takes_parameters
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Duration, Headline, Lines, Status, Table, Timed
-from gangproof.output.text import counted
 from gangproof.runtime import progress as progress_bar
 from gangproof.runtime.arguments import fields_of
+from gangproof.runtime.english import counted
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from model.results.simulation import Simulation

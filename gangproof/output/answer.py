@@ -72,7 +72,7 @@ class Answer:
         return self.exit_status == 0
 
     def __str__(self) -> str:
-        return to_text(with_notices(self))
+        return to_text(with_warnings(self))
 
     def markdown(self) -> str:
         """Return the answer as a comment that is fit to post."""
@@ -108,7 +108,7 @@ def as_markdown(result: Answer, **options: Any) -> str:
     """Return the document with its warnings as Markdown."""
     from gangproof.output.markdown import to_markdown
 
-    return to_markdown(with_notices(result, **options)) + "\n"
+    return to_markdown(with_warnings(result, **options)) + "\n"
 
 
 def without_warnings(result: Answer, **options: Any) -> list[Block]:
@@ -119,7 +119,7 @@ def without_warnings(result: Answer, **options: Any) -> list[Block]:
     return _with_owners(result, blocks)
 
 
-def with_notices(result: Answer, **options: Any) -> list[Block]:
+def with_warnings(result: Answer, **options: Any) -> list[Block]:
     """Return all four parts: the alarm, the likely mistakes, the document, and the other warnings."""
     blocks = without_warnings(result, **options)
     mistakes = likely_mistakes_of(result)
@@ -133,7 +133,7 @@ def with_notices(result: Answer, **options: Any) -> list[Block]:
 
 def as_view(result: Answer) -> list[Block]:
     """Return what a notebook or a page shows."""
-    return with_notices(result, **result.notebook_options)
+    return with_warnings(result, **result.notebook_options)
 
 
 def first_that_fits(result: Answer, documents: Iterable[Iterable[Block]], lines: int) -> list[Block]:

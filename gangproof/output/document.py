@@ -239,7 +239,7 @@ class Constants:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Step:
+class StepRow:
     """One or several steps of a run. ``numbers`` is such as "3" or "1-5", and ``doc`` describes the action."""
 
     numbers: str
@@ -253,7 +253,7 @@ class Step:
 class Steps:
     """The steps from the index ``loop_start`` on repeat for ever. If there are none, the last state stays."""
 
-    steps: Sequence[Step]
+    steps: Sequence[StepRow]
     loop_start: int | None = None
     is_complete: bool = False
     """Whether it has the initial state and every change, but no reasons. A terminal then aligns it in columns."""

@@ -33,7 +33,7 @@ from gangproof.output.document import (
     Run,
     Section,
     Status,
-    Step,
+    StepRow,
     Steps,
     Table,
     Widget,
@@ -244,7 +244,7 @@ def _steps(block: Steps) -> str:
     return _scrolling(f"<table><thead><tr>{head}</tr></thead><tbody>\n{body}</tbody></table>")
 
 
-def _step_cells(step: Step) -> str:
+def _step_cells(step: StepRow) -> str:
     lines = list(map(_code_line, step.changes))
     if step.doc:
         lines.append(f"<div><i>{escape(step.doc)}</i></div>")

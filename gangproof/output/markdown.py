@@ -22,7 +22,7 @@ from gangproof.output.document import (
     Patch,
     Run,
     Section,
-    Step,
+    StepRow,
     Steps,
     Table,
 )
@@ -119,7 +119,7 @@ def _steps(block: Steps) -> str:
     return markdown_table(block.head, rows)
 
 
-def _step_cells(step: Step) -> list[str]:
+def _step_cells(step: StepRow) -> list[str]:
     lines = [code(change) for change in step.changes]
     if step.doc:
         lines.append(f"*{escaped(step.doc)}*")

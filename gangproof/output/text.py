@@ -27,7 +27,6 @@ from gangproof.output.document import (
 from gangproof.output.media import suited
 from gangproof.output.patches import patch_text
 from gangproof.output.text_runs import constants_text, facts_text, steps_text
-from gangproof.runtime.english import counted as counted
 from gangproof.runtime.english import wrap
 from gangproof.runtime.streams import printable
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
+from model.results.displayed import displayed
 from model.results.json_types.traces import AssumptionsJson, EvidenceJson, StepJson
 from model.results.story import Reason, Story
 
@@ -184,14 +185,10 @@ class Trace:
         return f"<Trace of {in_steps(len(self))}{f' that violates {self.violated}' if self.violated else ''}>"
 
     def __str__(self) -> str:
-        from model.results.display.runs import as_text  # it imports this module
-
-        return as_text(self)
+        return displayed("runs:as_text", self)
 
     def _repr_html_(self) -> str:
-        from model.results.display.runs import as_html
-
-        return as_html(self)
+        return displayed("runs:as_html", self)
 
     @property
     def violation_sentence(self) -> str:
@@ -215,9 +212,7 @@ class Trace:
 
     def explained(self) -> str:
         """The story of a counterexample as text, or else its evidence and all steps."""
-        from model.results.display.runs import explanation_text
-
-        return explanation_text(self)
+        return displayed("runs:explanation_text", self)
 
     @property
     def has_picture(self) -> bool:
@@ -231,9 +226,7 @@ class Trace:
         """
         if not self.has_picture:
             raise ValueError((self.illustration and self.illustration.error) or "this run has no picture")
-        from model.results.display.strips import strip
-
-        return strip(self, with_claim=with_claim)
+        return displayed("strips:strip", self, with_claim=with_claim)
 
     @property
     def last(self) -> NamedState:
@@ -274,9 +267,7 @@ class Trace:
 
     def table(self, width: int | None = None) -> str:
         """The initial state, and each step with all that it has changed, within ``width`` columns."""
-        from model.results.display.runs import all_steps_text
-
-        return all_steps_text(self, width)
+        return displayed("runs:all_steps_text", self, width)
 
 
 def in_steps(count: int) -> str:

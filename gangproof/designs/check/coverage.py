@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from gangproof.output.document import Block, Bullets, Duration, Heading, Lines, Table, Timed
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.coverage import BlockedAction, Conjunct, Taken, Unseen
 from model.results.vacuity import Vacuity
 

@@ -13,7 +13,7 @@ from typing import Final
 
 from gangproof.designs.verdict_text import finding_text, told_violation
 from gangproof.output.document import Duration, Headline, Timed
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.verdict import Verdict
 
 _STATES_FOR_BYTES: Final = 10_000

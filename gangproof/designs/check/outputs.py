@@ -11,7 +11,7 @@ from gangproof.designs.check.exploring import Exploration
 from gangproof.designs.check.parameter_search import ParameterSearch
 from gangproof.designs.check.result import Checked
 from gangproof.designs.reproduction.result import Manifests
-from gangproof.output.answer import with_notices
+from gangproof.output.answer import with_warnings
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_empty_directory, check_outputs, write_text
@@ -50,7 +50,7 @@ class Outputs:
         if self.html is not None:
             from gangproof.designs.page import spec_page
 
-            blocks = [*with_notices(result, shown=self.html_for), *other_runs(result, self.html_for)]
+            blocks = [*with_warnings(result, shown=self.html_for), *other_runs(result, self.html_for)]
             machines = [built, *(part.machine for part in result.scopes)]
             write_text(self.html, spec_page(result.spec, blocks, machines), OutputKind.PAGE)
 

@@ -25,7 +25,7 @@ from gangproof.designs.blocks import (
 from gangproof.designs.check.coverage import unseen_blocks
 from gangproof.designs.verdict_text import named_beside, remarks
 from gangproof.output.document import Block, Hint, Lines, Table
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import MAX_NAMES
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from gangproof.designs.guards import guard_blocks
 from gangproof.output.document import Block, Details, Heading, Headline, Lines
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.conform import Conformance, Divergence, Ending
 from model.explain.guards import explain_call
 from model.explain.scenes import illustrated

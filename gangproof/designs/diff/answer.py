@@ -19,7 +19,7 @@ from gangproof.designs.diff.runs import (
     still_failing_briefly,
 )
 from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Medium, Only, Patch, Status, Table
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.difference import Difference
 from model.difference.facts import Fact, FactKind
 from model.difference.property_change import Trend

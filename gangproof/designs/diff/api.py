@@ -15,7 +15,7 @@ from gangproof.designs.diff.sides import (
     with_parameter,
 )
 from gangproof.designs.specs import Condition, Spec, check_properties
-from gangproof.output.answer import with_notices
+from gangproof.output.answer import with_warnings
 from gangproof.output.document import Block, Details
 from gangproof.runtime.arguments import StrPath, bytes_of, check_limits, selection_of
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
@@ -134,6 +134,6 @@ def _page(result: Diffed, shown: str | None) -> str:
     from gangproof.designs.page import spec_page
 
     blocks: list[Block] = []
-    for block in with_notices(result, shown=shown):
+    for block in with_warnings(result, shown=shown):
         blocks += block.blocks() if isinstance(block, Details) else [block]
     return spec_page(" → ".join(result.names), blocks, result.machines)

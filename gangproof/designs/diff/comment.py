@@ -16,8 +16,8 @@ from gangproof.designs.check.costs import calls_text
 from gangproof.designs.diff.answer import healed_names, notes
 from gangproof.designs.diff.record import DiffRecord
 from gangproof.designs.diff.runs import begins_with, healing
-from gangproof.output.document import Block, Bullets, Heading, Headline, Step, Steps
-from gangproof.output.text import counted
+from gangproof.output.document import Block, Bullets, Heading, Headline, StepRow, Steps
+from gangproof.runtime.english import counted
 from model.difference import Difference
 from model.difference.evidence import Parting
 from model.difference.facts import Fact, FactKind, facts_of
@@ -183,7 +183,7 @@ def _steps(trace: Trace, machine: Machine) -> Steps:
     docs = {action.name: doc_summary(action.doc) for action in machine.actions}
     states = [trace.initial, *(step.state for step in trace.steps)]
     loop_start = len(trace) if trace.loop_start is None else trace.loop_start
-    rows: list[Step] = []
+    rows: list[StepRow] = []
     before_loop = 0
 
     def row_of(number: int) -> tuple[str, bool, int]:
@@ -195,7 +195,7 @@ def _steps(trace: Trace, machine: Machine) -> Steps:
         steps = trace.steps[numbers[0] - 1 : numbers[-1]]
         changes = _changes(states[numbers[0] - 1], states[numbers[-1]])
         rows.append(
-            Step(
+            StepRow(
                 numbers=str(numbers[0]) if len(numbers) == 1 else f"{numbers[0]}-{numbers[-1]}",
                 action=", ".join(step.call for step in steps),
                 changes=[*changes, *filter(None, [steps[-1].fault])],
@@ -205,7 +205,7 @@ def _steps(trace: Trace, machine: Machine) -> Steps:
         before_loop += is_in_stem
     if (surplus := len(rows) - _MAX_ROWS) > 1 and before_loop > surplus + 2:
         first = (before_loop - surplus) // 2
-        rows[first : first + surplus] = [Step(numbers="...", action="", changes=[])]
+        rows[first : first + surplus] = [StepRow(numbers="...", action="", changes=[])]
         before_loop -= surplus - 1
     return Steps(steps=rows, loop_start=None if trace.loop_start is None else before_loop)
 

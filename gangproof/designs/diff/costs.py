@@ -8,7 +8,7 @@ from typing import Final
 from gangproof.designs.check.costs import figure_text
 from gangproof.designs.diff.record import DiffRecord
 from gangproof.output.document import Block, Details, Hint, Lines, Medium, Only, Table
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.difference.evidence import MostCalls
 from model.difference.ranking import changed_costs
 from model.difference.result import Shift

@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator
 from typing import Final
 
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.difference.facts import Fact, FactKind
 from model.difference.over_ranges.changes import RangeCounts
 from model.difference.over_ranges.pair import other_than_defaults

@@ -13,7 +13,7 @@ from gangproof.designs.diff.json import diff_answer
 from gangproof.designs.diff.ranges_answer import ranges_blocks, ranges_comment
 from gangproof.designs.diff.ranges_counts import property_table
 from gangproof.designs.diff.record import DiffRecord, RangesDiffRecord
-from gangproof.output.answer import Answer, Json, as_markdown, with_notices
+from gangproof.output.answer import Answer, Json, as_markdown, with_warnings
 from gangproof.output.document import Block
 from gangproof.output.rows import Row, searched_rows
 from gangproof.output.text import to_text
@@ -58,7 +58,7 @@ class Diffed(Answer, DiffRecord):
 
     def text(self, name: str | None = None) -> str:
         """Return the answer of the command. It has the run of the property ``name``, or the one that matters most."""
-        return to_text(with_notices(self, shown=name))
+        return to_text(with_warnings(self, shown=name))
 
     def markdown(self, name: str | None = None) -> str:
         """Return a comment that is fit to post: what the change repairs, breaks and costs, with one run."""

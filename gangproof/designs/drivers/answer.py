@@ -13,7 +13,8 @@ from gangproof.designs.blocks import spec_line
 from gangproof.designs.drivers.record import DrawnSets, DriverRecord
 from gangproof.designs.guards import guard_blocks
 from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table, edited
-from gangproof.output.text import NO_BREAK, counted
+from gangproof.output.text import NO_BREAK
+from gangproof.runtime.english import counted
 from model.driving.failures import Failure
 from model.driving.flaws import ROUNDS
 from model.driving.untaken import Untaken

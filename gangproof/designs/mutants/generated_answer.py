@@ -8,7 +8,7 @@ from typing import Final
 from gangproof.designs.blocks import heading, warning_lines
 from gangproof.designs.mutants.generated_record import MutationRecord
 from gangproof.output.document import Block, Duration, Fact, Facts, Headline, Lines, Section, Table, Timed
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.language import Location
 from model.mutants.result import JudgedMutant, MutantFate
 from model.results.trace import in_steps

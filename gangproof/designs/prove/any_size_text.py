@@ -9,7 +9,7 @@ from gangproof.designs.prove.proof_text import vacuous_text
 from gangproof.designs.slice import left_out_table
 from gangproof.designs.verdict_text import what_happens
 from gangproof.output.document import Block, Code, Hint, Lines, Medium, Only, Section
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.extent import covered_text, own_values_advice
 from model.results.main_properties import why_unprovable
 from model.results.proof import Proof

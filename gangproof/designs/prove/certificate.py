@@ -24,7 +24,7 @@ from gangproof.output.document import (
     Lines,
     Timed,
 )
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.language.terms.properties import IN_RANGE
 from model.prove.certificate.check import Answer, CheckedCertificate
 from model.prove.certificate.earlier_releases import assumed_properties

@@ -18,7 +18,8 @@ from gangproof.designs.reproduction.result import Manifests
 from gangproof.designs.reproduction.runs import Designs, NotExpressible
 from gangproof.designs.reproduction.translation import NAMESPACE, File, manifest
 from gangproof.designs.reproduction.trial import tried
-from gangproof.output.text import counted, paragraph
+from gangproof.output.text import paragraph
+from gangproof.runtime.english import counted
 from gangproof.runtime.files import write_directory
 from model.language import Machine
 from model.results.leading import trace_rank, traced_violations

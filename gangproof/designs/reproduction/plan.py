@@ -10,7 +10,7 @@ from typing import Final
 
 from gangproof.designs.reproduction.runs import Designs, NotExpressible
 from gangproof.designs.reproduction.translation import BOUND, RunTranslation
-from gangproof.output.text import counted
+from gangproof.runtime.english import counted
 from model.results.trace import Trace
 from model.results.verdict import PropertyVerdict
 from model.scene import PodState, Scene

@@ -15,8 +15,8 @@ from gangproof.output.document import Block, Code, Figure, Lines, Status, Table
 from gangproof.output.json_views import At, View, texts
 from gangproof.output.rows import Row
 from gangproof.output.spreadsheet import csv_lines
-from gangproof.output.text import counted
 from gangproof.runtime.diagnostic import diagnostics_json
+from gangproof.runtime.english import counted
 from model.results.wording import with_subject
 
 _FIGURES = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")

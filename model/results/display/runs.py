@@ -20,7 +20,7 @@ from gangproof.output.document import (
     Only,
     Run,
     Status,
-    Step,
+    StepRow,
     Steps,
     Table,
     Widget,
@@ -104,12 +104,12 @@ def explanation_text(trace: Trace) -> str:
 
 def all_steps(trace: Trace) -> Steps:
     """Return the initial state, and each step with all that it has changed."""
-    steps = [Step(numbers="0", action="initial state", changes=["; ".join(summary(trace.initial))])]
+    steps = [StepRow(numbers="0", action="initial state", changes=["; ".join(summary(trace.initial))])]
     for number, (step, changed) in enumerate(zip(trace.steps, trace.changes(), strict=True), 1):
         changes = [f"{name}: {show(before)} -> {show(after)}" for name, (before, after) in changed.items()]
         if step.fault is not None:
             changes.append(f"FAULT: {step.fault}")
-        steps.append(Step(numbers=str(number), action=step.call, changes=changes or ["nothing"]))
+        steps.append(StepRow(numbers=str(number), action=step.call, changes=changes or ["nothing"]))
     loop_start = None if trace.loop_start is None else trace.loop_start + 1
     return Steps(steps=steps, loop_start=loop_start, is_complete=True)
 
@@ -145,9 +145,9 @@ def _story_blocks(story: Story) -> list[Block]:
     return [constants_of(story), Steps(steps=steps, loop_start=loop_start), ending]
 
 
-def _story_step(row: Row) -> Step:
+def _story_step(row: Row) -> StepRow:
     changes = [row.changes] if row.changes else []
-    return Step(numbers=row.numbers, action=row.title, changes=changes, doc=row.doc, notes=_facts(row.notes))
+    return StepRow(numbers=row.numbers, action=row.title, changes=changes, doc=row.doc, notes=_facts(row.notes))
 
 
 def _facts(reasons: Sequence[Reason]) -> list[Fact]:
