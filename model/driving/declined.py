@@ -1,20 +1,29 @@
 """Finds the inputs that a driver never applies, so that the answer does not claim to have tested them.
 
-A driver may decline an input that it cannot apply just now, and that is harmless if it takes the input at other times.
-But a rig with room for two gangs declines every ``submit(app3)``, and then nothing was tested with three.
+A driver is the user's adapter to the scheduler under test. It may decline an input that it cannot apply just now, and
+that is harmless if it takes the input at other times. But a driver with room for two gangs declines every
+``submit(app3)``, and then nothing was tested with three.
+
+An input is a tuple of an action and its arguments. There are too many inputs for each to be tried, so we group them
+into *kinds*. The input ``("replace", "app3", "node1")`` is of three kinds:
+
+    ("replace",)                  the whole action
+    ("replace", "app3", "*")      the action with one of its arguments
+    ("replace", "*", "node1")
+
+A kind is reported if no input of it was ever applied, and that is unlikely to be chance.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Final
 
 from model.driving.protocol import Call
 from model.driving.vocabulary import ANY, call_text
 
-_OFTEN: Final = 10
+_MIN_REFUSALS: Final = 10
 """Fewer refusals may only have come at a bad time, unless no input at all was applied for their element."""
 
 
@@ -36,27 +45,30 @@ class Acceptance:
         self.declined += other.declined
 
     def never_applied(self) -> list[Call]:
-        """The kinds of input that were always declined: a whole action, or else an action with one argument.
-
-        They are like ``("timeout",)`` and ``("replace", "app3", "*")``.
-        """
-        applied_kinds = {kind for call in self.applied for kind in (call[:1], *_with_one_argument(call))}
+        """Return the kinds of input that were always declined."""
+        applied_kinds = {kind for call in self.applied for kind in _kinds_of(call)}
         applied_arguments = {argument for call in self.applied for argument in call[1:]}
+
         refusals = Counter[Call]()
         for call, count in self.declined.items():
-            kinds = _with_one_argument(call) if call[:1] in applied_kinds else [call[:1]]
+            whole_action = call[:1]
+            # An action that was never applied is reported once, and not for each argument.
+            kinds = _kinds_with_one_argument(call) if whole_action in applied_kinds else [whole_action]
             for kind in kinds:
                 refusals[kind] += count
+
         never = []
         for kind, count in refusals.items():
+            if kind in applied_kinds:
+                continue
             has_unused_argument = any(argument != ANY and argument not in applied_arguments for argument in kind[1:])
-            if kind not in applied_kinds and (count >= _OFTEN or has_unused_argument):
+            if count >= _MIN_REFUSALS or has_unused_argument:
                 never.append(kind)
-        return sorted(never, key=repr)
+        return sorted(never, key=repr)  # arguments may be of different types
 
     def has_applied(self, kind: Call) -> bool:
-        """Whether an input of a kind from `never_applied` was applied here."""
-        return any(kind in (call[:1], *_with_one_argument(call)) for call in self.applied)
+        """Whether an input of this kind was applied. The kind may be from `never_applied` of another search."""
+        return any(kind in _kinds_of(call) for call in self.applied)
 
 
 def kind_text(kind: Call) -> str:
@@ -64,6 +76,15 @@ def kind_text(kind: Call) -> str:
     return call_text(kind) if len(kind) > 1 else str(kind[0])
 
 
-def _with_one_argument(call: Call) -> Iterator[Call]:
-    for kept in range(1, len(call)):
-        yield (call[0], *(argument if place == kept else ANY for place, argument in enumerate(call[1:], 1)))
+def _kinds_of(call: Call) -> list[Call]:
+    return [call[:1], *_kinds_with_one_argument(call)]
+
+
+def _kinds_with_one_argument(call: Call) -> list[Call]:
+    action, *arguments = call
+    kinds: list[Call] = []
+    for position, argument in enumerate(arguments):
+        before = [ANY] * position
+        after = [ANY] * (len(arguments) - position - 1)
+        kinds.append((action, *before, argument, *after))
+    return kinds

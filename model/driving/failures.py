@@ -1,4 +1,17 @@
-"""A failing run: its explanation, and the file that repeats it."""
+"""Explains a run in which a scheduler's code has left its spec, and saves the run so that it can be repeated.
+
+While a run goes on, `DriverRun` only notes what kind of failure has ended it, since most runs are thrown away. For the
+one run that the user sees, `explained` replays the log with `model.conform`, which finds the details:
+
+    kind        the message, for example                                      what else the `Failure` has
+    STEP        the scheduler took allocate(app2, node1), which the spec...   the guard that forbids the step
+    URGENT      the scheduler stopped, although allocate(app1) is enabled     the guard that enables it
+    STATE       used is 2 in the scheduler but 1 in the spec                  the cells that differ
+    PROPERTY    the run violates the property quota_holds                     the evidence in its trace
+    others      the message of the crash, the timeout or the bad value        nothing
+
+`SavedRun` is the file that ``--replay`` reads. Users keep such files, so each new field of it needs a default.
+"""
 
 from __future__ import annotations
 
@@ -11,8 +24,9 @@ from typing import Any, Literal
 import msgspec
 
 from model.conform import Divergence
+from model.conform.answer import Conformance
 from model.driving.protocol import Call
-from model.driving.runs import DriverRun, Exchange, FailureKind
+from model.driving.runs import DriverRun, EndlessViolation, Exchange, FailureKind
 from model.driving.vocabulary import Vocabulary, call_text
 from model.explain.evidence import with_evidence
 from model.explain.guards import Enabling, explain_call
@@ -25,15 +39,19 @@ from model.results.verdict import Outcome, PropertyVerdict
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """``trace`` is a run of the spec up to the failure. ``guard`` is that of a forbidden or a missing step."""
+    """A failing run, with what is wrong in it."""
 
     kind: FailureKind
     message: str
     exchanges: tuple[Exchange, ...] = ()
+    """Each input, with the steps that the scheduler then took."""
     seed: int = 0
     is_minimal: bool = True
+    """Whether shrinking has ended because no input could be removed, and not at a limit."""
     trace: Trace | None = None
+    """A run of the spec up to the failure."""
     guard: Enabling | None = None
+    """For a forbidden or a missing step, why the spec disables or enables it."""
     differences: tuple[tuple[str, str, str], ...] = ()
     """Each cell that differs, with its value in the scheduler and in the spec."""
     alternatives: tuple[Enabling, ...] = ()
@@ -53,46 +71,71 @@ class Failure:
     @property
     def is_error_in_spec(self) -> bool:
         """Whether the spec enables the last step, but cannot take it, as when a value leaves its range."""
-        return self.kind is FailureKind.STEP and any(
-            guard and guard.fault for guard in (self.guard, *self.alternatives)
-        )
+        guards = (self.guard, *self.alternatives)
+        return self.kind is FailureKind.STEP and any(guard and guard.fault for guard in guards)
 
 
 def explained(
-    vocabulary: Vocabulary, run: DriverRun, is_minimal: bool = False, attempts: int = 0, failed: int = 0
+    vocabulary: Vocabulary, run: DriverRun, *, is_minimal: bool = False, attempts: int = 0, failed: int = 0
 ) -> Failure:
-    """Validate the log of a failing run with `conform`, and say what is wrong."""
+    """Say what is wrong with a failing run. The keywords become the fields of the same name."""
     assert run.kind
     machine = vocabulary.machine
     failure = Failure(
-        run.kind, run.detail, tuple(run.exchanges), run.seed, is_minimal, attempts=attempts, failed=failed
+        kind=run.kind,
+        message=run.detail,
+        exchanges=tuple(run.exchanges),
+        seed=run.seed,
+        is_minimal=is_minimal,
+        attempts=attempts,
+        failed=failed,
     )
     if run.kind in (FailureKind.CRASH, FailureKind.TIMEOUT, FailureKind.VALUE):
         return failure
     if run.ending:
-        first = run.ending.first_repeated
-        failure = replace(failure, first_repeated=first if first < len(run.exchanges) else None)
-        return _of_property(failure, run.detail, _with_evidence(machine, run.detail, run.ending.trace))
+        return _of_endless_violation(failure, machine, run.detail, run.ending)
     try:
-        found = vocabulary.tracker.conform(run.records)
+        conformance = vocabulary.tracker.conform(run.records)
     except FileError as error:  # another cell of the same observation is out of range
         return replace(failure, kind=FailureKind.VALUE, message=f"observed{error}")
     if run.kind is FailureKind.PROPERTY:
-        assert found.budget or run.detail in [each.property for each in found.broken], "conform accepts the run"
-        # With several candidates, the violation may be before the last state, which the evidence describes.
-        shown = _with_evidence(machine, run.detail, found.run) if found.most == 1 else found.run
-        return _of_property(failure, run.detail, shown)
-    assert found.divergence, "conform accepts the run"
-    trace = found.divergence.run and illustrated(machine, found.divergence.run)
+        return _of_violation(failure, machine, run.detail, conformance)
+
+    divergence = conformance.divergence
+    assert divergence, "conform accepts the run"
+    failure = replace(failure, trace=divergence.run and illustrated(machine, divergence.run))
     if run.kind is FailureKind.STATE:
-        observed, seen = run.records[-1].state, found.divergence.seen
-        cells = tuple((cell, _shown(observed[cell]), " or ".join(values)) for cell, values in seen.items())
-        message = "{} is {} in the scheduler but {} in the spec".format(*cells[0])
-        return replace(failure, message=message, trace=trace, differences=cells)
-    nearest = found.divergence.nearest
-    guard = explain_call(machine, *nearest) if nearest else None
-    others = tuple(explain_call(machine, *miss) for miss in found.divergence.alternatives)
-    return replace(failure, message=_message(run, found.divergence), trace=trace, guard=guard, alternatives=others)
+        return _of_different_state(failure, run.records[-1].state, divergence)
+    return replace(
+        failure,
+        message=_step_message(run, divergence),
+        guard=explain_call(machine, *divergence.nearest) if divergence.nearest else None,
+        alternatives=tuple(explain_call(machine, *alternative) for alternative in divergence.alternatives),
+    )
+
+
+def _of_endless_violation(failure: Failure, machine: Machine, name: str, ending: EndlessViolation) -> Failure:
+    is_loop = ending.first_repeated < len(failure.exchanges)  # otherwise the run stands still
+    failure = replace(failure, first_repeated=ending.first_repeated if is_loop else None)
+    return _of_property(failure, name, _with_evidence(machine, name, ending.trace))
+
+
+def _of_violation(failure: Failure, machine: Machine, name: str, conformance: Conformance) -> Failure:
+    broken = [violation.property for violation in conformance.broken]
+    assert conformance.budget or name in broken, "conform accepts the run"
+    # Evidence describes the last state. If the spec may be in several states, the violation may be before that.
+    has_one_candidate = conformance.most == 1
+    trace = _with_evidence(machine, name, conformance.run) if has_one_candidate else conformance.run
+    return _of_property(failure, name, trace)
+
+
+def _of_different_state(failure: Failure, observed: Mapping[str, object], divergence: Divergence) -> Failure:
+    differences = tuple(
+        (cell, _value_text(observed[cell]), " or ".join(spec_values)) for cell, spec_values in divergence.seen.items()
+    )
+    cell, in_scheduler, in_spec = differences[0]
+    message = f"{cell} is {in_scheduler} in the scheduler but {in_spec} in the spec"
+    return replace(failure, message=message, differences=differences)
 
 
 def _of_property(failure: Failure, name: str, trace: Trace | None) -> Failure:
@@ -104,17 +147,19 @@ def _with_evidence(machine: Machine, name: str, trace: Trace | None) -> Trace | 
     return verdict.trace
 
 
-def _message(run: DriverRun, divergence: Divergence) -> str:
+def _step_message(run: DriverRun, divergence: Divergence) -> str:
+    """Describe a forbidden or a missing step."""
     assert divergence.nearest
+    spec_step, _ = divergence.nearest
     if run.kind is FailureKind.URGENT:
-        return f"the scheduler stopped, although {divergence.nearest[0]} is enabled"
+        return f"the scheduler stopped, although {spec_step} is enabled"
     if divergence.fault:
-        return f"in {divergence.nearest[0]}, {divergence.fault}"
-    step = call_text(run.exchanges[-1].steps[-1]) if run.exchanges else divergence.nearest[0]
+        return f"in {spec_step}, {divergence.fault}"
+    step = call_text(run.exchanges[-1].steps[-1]) if run.exchanges else spec_step
     return f"the scheduler took {step}, which the spec does not allow"
 
 
-def _shown(value: object) -> str:
+def _value_text(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
@@ -136,9 +181,10 @@ class SavedRun(msgspec.Struct):
 
     def text(self) -> str:
         """Return the JSON, with a line for each input."""
-        head = {key: value for key, value in msgspec.structs.asdict(self).items() if key != "inputs"}
-        inputs = ",".join(f"\n  {json.dumps(each)}" for each in self.inputs)
-        return f'{json.dumps(head, default=str)[:-1]},\n "inputs": [{inputs}\n]}}\n'
+        others = {key: value for key, value in msgspec.structs.asdict(self).items() if key != "inputs"}
+        head = json.dumps(others, default=str).removesuffix("}")
+        inputs = ",".join(f"\n  {json.dumps(call)}" for call in self.inputs)
+        return f'{head},\n "inputs": [{inputs}\n]}}\n'
 
     @classmethod
     def of(cls, content: object, file: Path) -> SavedRun:

@@ -1,10 +1,19 @@
-"""Recognises a run of the code that violates the property of a counterexample.
+"""Recognises a run of a scheduler's code that violates one given property: that of a counterexample in the spec.
 
 A run notices a broken invariant by itself. A deadlock or a starving gang is a claim about the future, so the code must
-show that it stays that way. Once the spec's state is stuck, or has come round in a fair loop, the code gets the same
-inputs many more times. A scheduler that has a timeout which the spec lacks then moves on, and is not blamed.
+show that it stays that way. For example, with the property "every gang starts":
+
+    submit(a), timeout(a), retry(a)        the spec is back in an earlier state, and `a` still waits
+    timeout(a), retry(a), 100 more times   the code comes round each time, so it violates the property
+
+So after each input we look for a deadlock, a standstill or a fair loop in the spec's states. If there is one, the code
+gets the same inputs many more times. A scheduler that has a timeout which the spec lacks then moves on, and is not
+blamed.
 
 Either way, the violation is one in the spec's state. `unshown` decides whether the code's state has it too.
+
+The *candidates* of a run are the states that the spec may be in. ``run.evidence.visited`` has all candidates so far,
+and ``run.pauses[n]`` is the position in that list at which the input n was sent.
 """
 
 from __future__ import annotations
@@ -16,9 +25,9 @@ from typing import Final
 from model.conform.tracking import Candidates
 from model.driving.goals import Goals
 from model.driving.protocol import Call
-from model.driving.runs import DriverRun, EndlessViolation, FailureKind
+from model.driving.runs import DriverRun, EndlessViolation, Exchange, FailureKind
 from model.driving.unshown import unshown_cells
-from model.driving.vocabulary import Vocabulary
+from model.driving.vocabulary import Vocabulary, actions_of
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, NO_FAULT
 from model.results.trace import Trace
@@ -30,7 +39,7 @@ ROUNDS: Final = 100
 _LONGEST_RUN: Final = 200
 """Each input of a run costs a pass over its states, and a counterexample is much shorter."""
 _MOST_REJECTED: Final = 300
-"""The interpreter takes some milliseconds to judge a loop."""
+"""The interpreter takes some milliseconds to judge a loop, so we stop after so many that were no violation."""
 
 
 class SoughtViolation:
@@ -41,30 +50,42 @@ class SoughtViolation:
         self._vocabulary = vocabulary
         self._tracker = vocabulary.tracker
         self._loop_actions = frozenset(loop_actions)
-        self._goals = Goals(vocabulary.tracker)
-        claim = vocabulary.tracker.properties.get(name)
-        self._liveness = claim if claim and claim.kind.is_liveness else None
+        self._goals = Goals(self._tracker)
+        declared = self._tracker.properties.get(name)  # None for a built-in property
+        self._liveness = declared if declared and declared.kind.is_liveness else None
         fairness = self._liveness.fairness if self._liveness else ()
-        demanded = demands(vocabulary.machine, vocabulary.tracker.semantics.instances, fairness)
+        demanded = demands(vocabulary.machine, self._tracker.semantics.instances, fairness)
         self._fair_steps = {instance for demand in demanded for instance in demand.instances}
+        """The steps that a fair run cannot put off for ever."""
         self._rejected: set[frozenset[Candidates]] = set()
         """The states of each loop or standstill that has turned out to be no violation."""
 
     def is_shown_by(self, run: DriverRun) -> bool:
-        """Whether the run has failed with this flaw, and not in another way."""
-        return run.is_error_in_spec if self.name in NO_FAULT else run.fault == (FailureKind.PROPERTY, self.name)
+        """Whether the run has failed with this violation, and not in another way."""
+        if self.name in NO_FAULT:  # a built-in property, such as that values stay in their ranges
+            return run.is_error_in_spec
+        return self._has_violated(run)
 
     def judge(self, run: DriverRun) -> None:
-        """After an input, end the run if it has this flaw for ever, and doubt a violation that it has not shown."""
+        """Call this after each input. It may send more inputs, and may change how the run has ended.
+
+        The run fails if it stays in the violation for ever. It becomes UNSHOWN if the driver has reported too little.
+        """
         if not run.kind:
             self._end_if_endless(run)
-        if run.fault == (FailureKind.PROPERTY, self.name):
+        if self._has_violated(run):
             unshown = min(self._unshown_at_each_observation(run), key=len)
             if unshown:
-                run.doubt(unshown)
+                run.mark_unshown(unshown)
+
+    def _has_violated(self, run: DriverRun) -> bool:
+        return run.fault == (FailureKind.PROPERTY, self.name)
 
     def _unshown_at_each_observation(self, run: DriverRun) -> Iterator[list[str]]:
-        """A driver may report cells between the steps of a reply, and a later step may end the violation."""
+        """Yield the cells that the driver has not reported, for each point at which it could have shown the violation.
+
+        A driver may report cells between the steps of a reply, and a later step may end the violation.
+        """
         if run.ending:
             yield unshown_cells(self._vocabulary, self.name, run.records, run.ending.trace)
             return
@@ -73,25 +94,34 @@ class SoughtViolation:
             if length == len(log) or log[length - 1].state:
                 yield unshown_cells(self._vocabulary, self.name, log[:length])
 
+    # ---- finding a deadlock or a loop in the spec's states
+
     def _end_if_endless(self, run: DriverRun) -> None:
         """Make the run fail if it has reached a deadlock or a loop that violates the property, and stays there."""
         if self.name == DEADLOCK_FREE:
             if all(self._is_deadlock(state) for state, _ in run.candidates):
-                self._confirm(run, len(run.exchanges), self._tracker.conform(run.records).run)
+                trace = self._tracker.conform(run.records).run
+                self._end_if_repeatable(run, len(run.exchanges), trace)
         elif self._liveness and len(run.candidates) == 1 and len(run.exchanges) <= _LONGEST_RUN:
-            for first in self._loop_starts(run):
-                states = frozenset(run.evidence.visited[self._pause(run, first) :])
-                if states not in self._rejected and len(self._rejected) < _MOST_REJECTED:
-                    lasso = self._lasso(run, first)
-                    self._confirm(run, first, lasso)
-                    if not run.ending:
-                        self._rejected.add(states)
-                    if lasso:  # the run has ended or moved on
-                        return
+            self._end_if_looping(run)
 
     def _is_deadlock(self, state: int) -> bool:
         tracker = self._tracker
         return not tracker.targets(state) and not tracker.semantics.is_terminal(tracker.unpacked(state))
+
+    def _end_if_looping(self, run: DriverRun) -> None:
+        visited = run.evidence.visited
+        for first_input in self._loop_starts(run):
+            is_standstill = first_input >= len(run.pauses)
+            states = frozenset(visited[-1:] if is_standstill else visited[run.pauses[first_input] :])
+            if states in self._rejected or len(self._rejected) >= _MOST_REJECTED:
+                continue
+            lasso = self._violating_lasso(run, first_input)
+            self._end_if_repeatable(run, first_input, lasso)
+            if not run.ending:
+                self._rejected.add(states)
+            if lasso:  # the repetitions have ended the run, or have moved it on
+                return
 
     def _loop_starts(self, run: DriverRun) -> Iterator[int]:
         """Yield the end of the run if it may stand still, and the first input of the longest loop that ends there."""
@@ -99,57 +129,80 @@ class SoughtViolation:
         if waiting_since is None:
             return
         ((state, _),) = run.candidates
-        if all(target == state for step, target in self._tracker.targets(state).items() if step in self._fair_steps):
+        fair_targets = (target for step, target in self._tracker.targets(state).items() if step in self._fair_steps)
+        if all(target == state for target in fair_targets):
             yield len(run.exchanges)
-        for first, pause in enumerate(run.pauses):
+        for first_input, pause in enumerate(run.pauses):
             if pause >= waiting_since and run.evidence.visited[pause] == run.candidates:
-                calls = (call for exchange in run.exchanges[first:] for call in (exchange.input, *exchange.steps))
-                actions = {action for call in calls for action in str(call[0]).split("|")}
-                if self._loop_actions <= {*actions, *self._vocabulary.unobserved}:
-                    yield first
+                if self._has_loop_actions(run.exchanges[first_input:]):
+                    yield first_input
                 return
 
+    def _has_loop_actions(self, loop: Sequence[Exchange]) -> bool:
+        calls = (call for exchange in loop for call in (exchange.input, *exchange.steps))
+        reported = {action for call in calls for action in actions_of(call)}
+        return self._loop_actions <= reported.union(self._vocabulary.unobserved)
+
     def _waiting_since(self, run: DriverRun) -> int | None:
-        """Return the position in the visited states since which a goal is owed, whatever hidden steps were taken."""
-        if self.name not in self._goals.promised:  # it limits how often something happens
+        """Return the position in the visited states since which the run waits for a goal, or None if it does not.
+
+        A *case* is a value for each parameter of the property, such as one gang. It waits if all candidates have had
+        its trigger, and none has had its goal since. So the answer is right whatever unobserved steps were taken.
+        """
+        if self.name not in self._goals.promised:  # it has no goal, but limits how often something happens
             return 0
+        has_trigger = self._liveness is not None and self._liveness.trigger is not None
         since: dict[tuple[int, ...], int] = {}
-        for position, candidates in enumerate([self._tracker.initial, *run.evidence.visited], -1):
-            cases = [self._goals.cases(self.name, state) for state, _ in candidates]
-            if position < 0 or (self._liveness and self._liveness.trigger is not None):
-                since = dict.fromkeys(frozenset.intersection(*(own.triggered for own in cases)), position) | since
-            since = {case: at for case, at in since.items() if not any(case in own.fulfilled for own in cases)}
+        for position, candidates in enumerate([self._tracker.initial, *run.evidence.visited], start=-1):
+            in_each_state = [self._goals.cases(self.name, state) for state, _ in candidates]
+            if has_trigger or position < 0:  # without a trigger, waiting begins only in the initial state
+                for case in frozenset.intersection(*(cases.triggered for cases in in_each_state)):
+                    since.setdefault(case, position)
+            for cases in in_each_state:
+                for case in cases.fulfilled:
+                    since.pop(case, None)
         return min(since.values(), default=None)
 
-    def _pause(self, run: DriverRun, first: int) -> int:
-        return run.pauses[first] if first < len(run.pauses) else len(run.evidence.visited) - 1
-
-    def _lasso(self, run: DriverRun, first: int) -> Trace | None:
-        """Return the run as a fair run of the spec that violates the property, or None if it is none."""
+    def _violating_lasso(self, run: DriverRun, first_input: int) -> Trace | None:
+        """Return the spec's run that loops from ``first_input`` on, if that is fair and violates the property."""
         assert self._liveness
-        if (trace := self._tracker.conform(run.records).run) is None:
+        trace = self._tracker.conform(run.records).run
+        if trace is None:
             return None
+        # The trace counts steps, and the run counts inputs. So go back over as many visits of the last state as the
+        # loop has.
         states = [trace.initial, *(step.state for step in trace.steps)]
-        returns = [position for position, state in enumerate(states) if state == trace.last]
-        rounds = sum(run.evidence.visited[pause] == run.candidates for pause in run.pauses[first:])
-        lasso = replace(trace, loop_start=returns[max(len(returns) - 1 - rounds, 0)])
-        return None if refutes(self._tracker.semantics, self._liveness, lasso) else lasso
+        visits = [position for position, state in enumerate(states) if state == trace.last]
+        visits_in_loop = sum(run.evidence.visited[pause] == run.candidates for pause in run.pauses[first_input:])
+        lasso = replace(trace, loop_start=visits[max(len(visits) - 1 - visits_in_loop, 0)])
+        objection = refutes(self._tracker.semantics, self._liveness, lasso)  # why it is no counterexample
+        return None if objection else lasso
 
-    def _confirm(self, run: DriverRun, first: int, trace: Trace | None) -> None:
-        """End the run if it returns to its state after each round of the inputs from ``first`` on, or of its events."""
+    # ---- asking whether the code stays there
+
+    def _end_if_repeatable(self, run: DriverRun, first_input: int, trace: Trace | None) -> None:
+        """End the run with ``trace`` if it comes round each time that it gets the inputs from ``first_input`` on."""
+        if not trace:
+            return
         length = len(run.exchanges)
-        if trace and all(self._returns(run, run.inputs[first:length]) for _ in range(ROUNDS)):
-            run.end_in(EndlessViolation(trace, first), self.name, length)
+        loop = run.inputs[first_input:length]
+        if all(self._comes_round(run, loop) for _ in range(ROUNDS)):
+            run.end_in(EndlessViolation(trace, first_input), self.name, length)
 
-    def _returns(self, run: DriverRun, loop: Sequence[Call]) -> bool:
+    def _comes_round(self, run: DriverRun, loop: Sequence[Call]) -> bool:
+        """Send the inputs of ``loop``, and return whether the run is back where it was, by way of known states.
+
+        A standstill has no inputs. It gets each of the driver's events instead, such as a clock tick.
+        """
         before = run.candidates
-        visits = len(run.evidence.visited)
-        for call in loop or [offer for offer in run.offers if offer[0] not in self._vocabulary.inputs]:
+        known = len(run.evidence.visited)
+        events = [offer for offer in run.offers if offer[0] not in self._vocabulary.inputs]
+        for call in loop or events:
             if call in run.offers:
                 run.send(call)
             elif loop:
                 return False
-        is_same_way = set(run.evidence.visited[visits:]) <= set(run.evidence.visited[:visits])
+        is_same_way = set(run.evidence.visited[known:]) <= set(run.evidence.visited[:known])
         return not run.kind and not run.missing_element and run.candidates == before and is_same_way
 
 
@@ -162,5 +215,6 @@ def unshown_reason(run: DriverRun) -> str:
 
 
 def other_properties(machine: Machine, name: str) -> tuple[str, ...]:
-    """Return all but ``name``. A flaw often breaks several, and the first would end the run."""
-    return tuple(other for other in (*(claim.name for claim in machine.properties), *BUILT_IN) if other != name)
+    """Return all properties but ``name``, to be ignored. A flaw often breaks several, and the first ends the run."""
+    declared = [claim.name for claim in machine.properties]
+    return tuple(other for other in (*declared, *BUILT_IN) if other != name)

@@ -1,11 +1,23 @@
-"""Plays a counterexample of the spec on the code, to learn whether the code has the same flaw."""
+"""Plays a counterexample of a spec on the scheduler's code, to learn whether the code has the same flaw.
+
+A counterexample only shows that the spec violates a property. The code may be more careful, so `play` sends it inputs
+through the user's driver: first close to the counterexample (`following`), and then at random. There are four results:
+
+    the code violates the property                    a shrunk `Failure`; the only result that accuses the code
+    its steps violate it, but only in the spec's      `Played.unshown` names the cells that the driver must report
+    state, which the driver does not report
+    it fails in another way first                     `Played.other_failure`
+    it does not take some step of the counterexample  `Played.parting_step`
+
+The last three come with a reason, and make the answer UNKNOWN. Not to find the violation is no proof of its absence.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
-from typing import Any, Final
+from dataclasses import dataclass, replace
+from typing import Any, Final, NamedTuple
 
 from model.conform.candidates import BudgetSpent
 from model.driving.failures import Failure, explained
@@ -53,60 +65,76 @@ class Played:
     """If the code's steps violate the property in the spec, the cells without which that says nothing of the code."""
 
 
-def play(search: DriverSearch, counterexample: Counterexample, inputs: int) -> tuple[Played, Failure | None, str]:
-    """Return how the code follows ``counterexample``, and its violation or else why there is no answer."""
-    pursuit = ViolationSearch(search, counterexample)
-    steps = len(counterexample.steps)
+class PlayResult(NamedTuple):
+    """How the code has followed a counterexample. It has either a ``failure`` or a ``reason`` why there is none."""
+
+    played: Played
+    failure: Failure | None = None
+    reason: str = ""
+
+
+def play(search: DriverSearch, counterexample: Counterexample, inputs: int) -> PlayResult:
+    """Look for the violation of ``counterexample`` in the code, with at most so many ``inputs``."""
+    attempt = ViolationSearch(search, counterexample)
+    played = Played(steps=len(counterexample.steps))
     reason = f"the code did not violate {counterexample.violated}"
     try:
-        if (run := pursuit.violation(inputs)) is not None:
-            return Played(steps), Shrinker.of(search, run).failure(), ""
+        run = attempt.violation(inputs)
+        if run is not None:
+            return PlayResult(played, failure=Shrinker.of(search, run).failure())
     except BudgetSpent as spent:
         reason = f"{spent}, and {reason}"
-    if pursuit.unshown:
-        nearest = min(pursuit.unshown, key=lambda run: len(run.unshown))
-        return Played(steps, unshown=tuple(nearest.unshown)), None, unshown_reason(nearest)
 
-    follower = pursuit.follower
-    other_failure = ""
-    with suppress(BudgetSpent):
-        if pursuit.others:
-            other_failure = explained(search.vocabulary, follower.obstacle or pursuit.others[0]).message
-    parting = follower.parting
-    if follower.obstacle or parting is None or parting >= steps:
-        return Played(steps, other_failure=other_failure), None, reason
-    call = call_text(counterexample.steps[parting])
-    return Played(steps, parting_step=parting + 1, parting_call=call, other_failure=other_failure), None, reason
+    if attempt.unshown:
+        nearest = min(attempt.unshown, key=lambda run: len(run.unshown))
+        return PlayResult(replace(played, unshown=tuple(nearest.unshown)), reason=unshown_reason(nearest))
+
+    obstacle = attempt.follower.obstacle
+    if attempt.others:
+        with suppress(BudgetSpent):
+            other = explained(search.vocabulary, obstacle or attempt.others[0])
+            played = replace(played, other_failure=other.message)
+
+    parting = attempt.follower.parting
+    # A later position is in the second round of the loop, and so is no step that the user has seen.
+    if not obstacle and parting is not None and parting < played.steps:
+        played = replace(played, parting_step=parting + 1, parting_call=call_text(counterexample.steps[parting]))
+    return PlayResult(played, reason=reason)
 
 
 class ViolationSearch:
-    """Looks for the flaw of ``counterexample`` at the set of ``search``."""
+    """Looks for the violation of ``counterexample`` in the code. From now on, ``search`` judges its runs by that."""
 
     def __init__(self, search: DriverSearch, counterexample: Counterexample) -> None:
         self._search: Final = search
-        self._flaw: Final = SoughtViolation(
-            search.vocabulary, counterexample.violated, {step[0] for step in counterexample.loop}
-        )
-        search.flaw = self._flaw
-        # The code may enter the loop at another point.
+        loop_actions = {step[0] for step in counterexample.loop}
+        self._sought: Final = SoughtViolation(search.vocabulary, counterexample.violated, loop_actions)
+        search.flaw = self._sought
+        # The loop comes twice, because the code may enter it at another point.
         self.follower: Final = CounterexampleFollower(search, counterexample.steps + counterexample.loop)
         self.unshown: Final[list[DriverRun]] = []
-        """The runs whose violation may be only in the spec."""
+        """The runs so far whose violation may be only in the spec."""
         self.others: Final[list[DriverRun]] = []
-        """The runs that have failed in another way."""
+        """The runs so far that have failed in another way."""
 
     def violation(self, inputs: int) -> DriverRun | None:
-        """Return a run that shows the flaw within so many inputs. Raises BudgetSpent."""
-        for run in self._failures(inputs):
-            if self._flaw.is_shown_by(run):
+        """Return a run that shows the violation within so many inputs.
+
+        Raises BudgetSpent. ``unshown`` and ``others`` then still have what was found.
+        """
+        for run in self._failing_runs(inputs):
+            if self._sought.is_shown_by(run):
                 return run
-            (self.unshown if run.kind is FailureKind.UNSHOWN else self.others).append(run)
+            if run.kind is FailureKind.UNSHOWN:
+                self.unshown.append(run)
+            else:
+                self.others.append(run)
             is_hopeless = len(self.others) == _MOST_OTHER_FAILURES or len(self.unshown) == _MOST_UNSHOWN
-            if is_hopeless or run.kind is FailureKind.TIMEOUT:
+            if is_hopeless or run.kind is FailureKind.TIMEOUT:  # each further hang would take as long again
                 break
         return None
 
-    def _failures(self, inputs: int) -> Iterator[DriverRun]:
+    def _failing_runs(self, inputs: int) -> Iterator[DriverRun]:
         """Half of the inputs stay close to the counterexample. The others look for another way to its violation."""
         yield from self.follower.failures(inputs // 2)
         left = inputs - self._search.counts.inputs

@@ -45,6 +45,7 @@ _OFTEN: Final = 10
 _MOST_RESTS: Final = 10_000
 """Bounds the memory. The common ones occur early."""
 _STARTS: Final = 20
+"""Walks begin at this many of the commonest rests, so that each of those gets several."""
 _WALKS: Final = 200
 """Each walk has its own order of actions. About one in five suits a goal that a timeout can spoil."""
 _STEPS: Final = 10_000
@@ -59,12 +60,18 @@ class Shortfall(NamedTuple):
 
 
 class _Way(NamedTuple):
+    """A run of the spec from a rest to the ``goal``."""
+
     goal: str
     actions: list[str]
     states: list[int]
     """Before each action, and after the last."""
     enabled: set[str]
     """The actions that may follow."""
+
+    def count_untaken(self, taken: set[str]) -> int:
+        """Return how many different actions of the way are not among those ``taken``."""
+        return len(set(self.actions) - taken)
 
 
 @dataclass
@@ -75,25 +82,34 @@ class _Rests:
     places: Counter[Rest] = field(default_factory=Counter)
 
     def add(self, rests: Collection[Rest]) -> None:
-        self.runs += bool(rests)
-        self.places.update(rest for rest in rests if rest in self.places or len(self.places) < _MOST_RESTS)
+        """Add the rests of one run."""
+        if rests:
+            self.runs += 1
+        for rest in rests:
+            if rest in self.places or len(self.places) < _MOST_RESTS:
+                self.places[rest] += 1
 
 
 class ProgressCheck:
-    """Follows the runs of one test."""
+    """Follows the runs of one test. Call `add` for each run, and `shortfall` at the end."""
 
     def __init__(self, vocabulary: Vocabulary, counts: RunTotals) -> None:
         self._vocabulary = vocabulary
         self._counts = counts
         self._goals = Goals(vocabulary.tracker)
         self._actions = [instance.action.name for instance in vocabulary.tracker.semantics.instances]
-        self._own = set(self._actions) - set(vocabulary.inputs)
+        """The name of the action of each instance."""
+        self._scheduler_actions = set(self._actions) - set(vocabulary.inputs)
         """What may be steps of the scheduler. An untaken one may also be an event that the driver does not play."""
+
+        # What `add` has learnt from the runs so far.
         self._had_choice = False
+        """Whether any run had several possible inputs."""
         self._unreached = set(self._goals.names)
-        self._unaided: set[str] = set()
-        """The goals that inputs alone have reached."""
+        self._reached_without_scheduler: set[str] = set()
+        """The goals that inputs alone have reached. They say nothing for the scheduler."""
         self._awaited: Counter[str] = Counter()
+        """For each promised goal, the runs that have had its trigger and not the goal."""
         self._rests = _Rests()
         self._dead_ends = _Rests()
 
@@ -102,21 +118,22 @@ class ProgressCheck:
         if not self._unreached:
             return
         watch = GoalWatch(self._goals, self._unreached)
-        for candidates, _ in itertools.groupby(run.evidence.visited):
+        for candidates, _ in itertools.groupby(run.evidence.visited):  # skips repetitions
             watch.visit([state for state, _ in candidates])
         self._unreached -= watch.reached
         self._awaited.update(watch.awaited)
         if not self._vocabulary.unobserved:
-            self._unaided |= self._reached_by_inputs(run)
+            self._reached_without_scheduler |= self._reached_by_inputs(run)
         self._had_choice |= run.evidence.had_choice
         self._rests.add(run.evidence.rests)
         self._dead_ends.add([run.dead_end] if run.dead_end else [])
 
     def _reached_by_inputs(self, run: DriverRun) -> set[str]:
-        watch = GoalWatch(self._goals, self._goals.names - self._unreached - self._unaided)
+        """Return the goals that ``run`` reaches before the scheduler's first step."""
+        watch = GoalWatch(self._goals, self._goals.names - self._unreached - self._reached_without_scheduler)
         # Without unobserved actions, each record has one entry in `visited`.
         for record, candidates in zip(run.records, run.evidence.visited, strict=True):
-            if any(pattern.action in self._own for pattern in record.patterns):
+            if any(pattern.action in self._scheduler_actions for pattern in record.patterns):
                 break
             watch.visit([state for state, _ in candidates])
         return watch.reached
@@ -125,95 +142,116 @@ class ProgressCheck:
         """Return what keeps the test from being a pass, if anything."""
         if not self._vocabulary.inputs and not self._had_choice:  # the driver replays one run
             return None
-        promised = {name for name in self._unreached if self._awaited[name] >= _OFTEN}
-        examples = self._unreached - self._goals.promised
+        missed_promises = {name for name in self._unreached if self._awaited[name] >= _OFTEN}
+        missed_examples = self._unreached - self._goals.promised
+        missed = missed_promises | missed_examples
         # A `sometimes` goal may describe a fault or an option. It is excused if the scheduler has achieved another.
-        has_achieved = bool(self._goals.names - self._unreached - self._unaided)
-        essential = promised if has_achieved else promised | examples
+        has_achieved = bool(self._goals.names - self._unreached - self._reached_without_scheduler)
+        essential = missed_promises if has_achieved else missed
         taken = {*self._counts.covered, *self._vocabulary.unobserved}
-        stuck = (way for way in self._exits(promised | examples, taken) if way.goal in essential or not way.enabled)
-        for ways in (self._blocked_ways(essential, taken), stuck):
+
+        # Both are lazy, so the second search runs only if the first blames nothing.
+        past_blocked_inputs = self._ways_past_blocked_inputs(essential, taken)
+        # Even an excused goal counts at a dead end if nothing follows it: it is then how the runs should have ended.
+        out_of_dead_ends = (
+            way for way in self._ways_out_of_dead_ends(missed, taken) if way.goal in essential or not way.enabled
+        )
+        for ways in (past_blocked_inputs, out_of_dead_ends):
             # A walk may take detours, so blame the way with the fewest actions that no run took.
-            for way in sorted(ways, key=lambda way: len(set(way.actions) - taken)):
-                if action := self._omitted(way, taken, has_achieved=has_achieved):
+            for way in sorted(ways, key=lambda way: way.count_untaken(taken)):
+                action = self._omitted_action(way, taken, has_achieved=has_achieved)
+                if action is not None:
                     return Shortfall(way.goal, action)
         return None
 
-    def _omitted(self, way: _Way, taken: set[str], *, has_achieved: bool) -> str | None:
+    def _omitted_action(self, way: _Way, taken: set[str], *, has_achieved: bool) -> str | None:
         """Return the scheduler's action that the way lacks, or None if it waits for the environment."""
         untaken = [action for action in dict.fromkeys(way.actions) if action not in taken]
         # A wrong guess must not excuse a promise, or a test that has achieved nothing.
         may_guess = has_achieved and way.goal not in self._goals.promised
-        ends = set()
-        for action in self._own.intersection(untaken):
+        workload_ends = set()
+        for action in self._scheduler_actions.intersection(untaken):
             position = way.actions.index(action)
-            if ends_workload(
-                self._vocabulary.tracker, way.states[position], way.states[position + 1], may_guess=may_guess
-            ):
-                ends.add(action)
-        if untaken and untaken[0] in ends:
+            before, after = way.states[position : position + 2]
+            if ends_workload(self._vocabulary.tracker, before, after, may_guess=may_guess):
+                workload_ends.add(action)
+        if untaken and untaken[0] in workload_ends:
             return None
-        return next((action for action in (*untaken, *way.actions) if action in self._own - ends), None)
+        # Prefer an action that no run took. Otherwise the scheduler takes the action, but not often enough.
+        blameable = self._scheduler_actions - workload_ends
+        return next((action for action in (*untaken, *way.actions) if action in blameable), None)
 
-    def _blocked_ways(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
+    def _ways_past_blocked_inputs(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
         """Yield ways through or to an input that never became possible, or any if the scheduler took no step."""
         blocked = set(self._vocabulary.inputs) - taken - self._counts.acceptance.declined_actions
-        is_inert = taken.isdisjoint(self._own) and not self._counts.has_urgent
+        is_inert = taken.isdisjoint(self._scheduler_actions) and not self._counts.has_urgent
         if not blocked and not is_inert:
             return
-        goals = goals - {way.goal for way in self._ways(self._rests, goals, taken)}
-        usable = taken | self._own
-        direct = list(self._ways(self._rests, goals, usable))
-        for way in direct:
-            if is_inert or (blocked & way.enabled and len(set(way.actions) - taken) == 1):
+        # A goal that the taken actions can reach has only been missed by chance.
+        goals = goals - {way.goal for way in self._ways(self._rests, goals, usable=taken)}
+
+        # First the ways that need no blocked input. One counts if its only untaken action enables such an input.
+        unblocked = taken | self._scheduler_actions
+        direct_ways = list(self._ways(self._rests, goals, usable=unblocked))
+        for way in direct_ways:
+            if is_inert or (blocked & way.enabled and way.count_untaken(taken) == 1):
                 yield way
-        for way in self._ways(self._rests, goals - {way.goal for way in direct}, usable | blocked):
+
+        remaining_goals = goals - {way.goal for way in direct_ways}
+        for way in self._ways(self._rests, remaining_goals, usable=unblocked | blocked):
             if blocked.intersection(way.actions):
                 yield way
 
-    def _exits(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
-        """Yield ways out of dead ends. Several untaken actions are a part of the spec that the driver leaves out."""
+    def _ways_out_of_dead_ends(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
+        """Yield those with at most one untaken action. Several are a part of the spec that the driver leaves out."""
         # A driver with urgent actions has said which steps it expects.
-        usable = taken if self._counts.has_urgent else taken | self._own
+        usable = taken if self._counts.has_urgent else taken | self._scheduler_actions
         # One without inputs plays the environment itself, and may have stopped doing so.
-        least = 0 if self._vocabulary.inputs else 1
-        return (
-            way for way in self._ways(self._dead_ends, goals, usable) if least <= len(set(way.actions) - taken) <= 1
-        )
+        fewest_untaken = 0 if self._vocabulary.inputs else 1
+        for way in self._ways(self._dead_ends, goals, usable):
+            if fewest_untaken <= way.count_untaken(taken) <= 1:
+                yield way
+
+    # ---- random walks in the spec
 
     def _ways(self, rests: _Rests, goals: set[str], usable: set[str]) -> Iterator[_Way]:
         """Yield ways from the commonest rests. A goal may be hundreds of steps away, too far for a complete search."""
         if rests.runs < _OFTEN or not goals:
             return
-        openings = ((rest, self._first_steps(rest, usable)) for rest, _ in rests.places.most_common())
-        starts = itertools.islice(((rest, first) for rest, first in openings if first), _STARTS)
+        starts = itertools.islice(self._starts(rests, usable), _STARTS)
         random = Random(0)
-        steps = 0
-        for rest, first in itertools.islice(itertools.cycle(starts), _WALKS):
-            state = least_state(rest.candidates)
+        steps_left = _STEPS
+        for state, first_steps in itertools.islice(itertools.cycle(starts), _WALKS):
             ranks = {action: random.random() for action in sorted(usable)}
             watch = GoalWatch(self._goals, goals)
             watch.visit([state])
             actions = []
             states = [state]
-            for action, target in itertools.islice(self._walk(state, first, ranks), _STEPS - steps):
+            for action, target in itertools.islice(self._walk(state, first_steps, ranks), steps_left):
                 actions.append(action)
                 states.append(target)
                 watch.visit([target])
                 if watch.reached:
                     enabled = {self._actions[instance] for instance in self._vocabulary.tracker.targets(target)}
-                    goal = min(watch.reached & self._goals.promised or watch.reached)
-                    yield _Way(goal, actions, states, enabled)
+                    promised = watch.reached & self._goals.promised
+                    yield _Way(min(promised or watch.reached), actions, states, enabled)
                     break
-            steps += len(actions)
+            steps_left -= len(actions)
 
-    def _first_steps(self, rest: Rest, usable: set[str]) -> frozenset[int]:
-        """Return the scheduler's enabled steps, and inputs such as the start of a loop in which it did nothing."""
-        actions = usable & (self._own | rest.without_effect)
-        return self._vocabulary.tracker.enabled(rest.candidates, self._vocabulary.instances(tuple(sorted(actions))))
+    def _starts(self, rests: _Rests, usable: set[str]) -> Iterator[tuple[int, frozenset[int]]]:
+        """Yield the state of each rest that a way can leave, with the instances that may begin that way.
+
+        Those are the scheduler's enabled steps, and inputs such as the start of a cycle in which it did nothing.
+        """
+        for rest, _ in rests.places.most_common():
+            actions = usable & (self._scheduler_actions | rest.without_effect)
+            instances = self._vocabulary.instances(tuple(sorted(actions)))
+            first_steps = self._vocabulary.tracker.enabled(rest.candidates, instances)
+            if first_steps:
+                yield least_state(rest.candidates), first_steps
 
     def _walk(self, state: int, first: frozenset[int], ranks: dict[str, float]) -> Iterator[tuple[str, int]]:
-        """Always take the action of the lowest rank that leads to a new state."""
+        """Yield each action with its target. Always take the action of the lowest rank that leads to a new state."""
         usable = self._vocabulary.instances(tuple(ranks))
         allowed = first
         seen = {state}

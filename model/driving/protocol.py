@@ -1,9 +1,16 @@
-"""What the engine needs of a driver. It knows nothing of how one is started, or of the language that it is written in.
+"""What the engine needs of a *driver*, the user's adapter to a scheduler under test.
 
-A run is a dialogue. For a spec in which the environment submits gangs and the scheduler allocates their pods:
+The engine knows nothing of how a driver is started, or of the language that it is written in. A run is a dialogue. For
+a spec in which the environment submits gangs and the scheduler allocates their pods:
 
     start(seed)                     inputs = ("submit", "finish"), urgent = ("allocate",)
     perform(("submit", "app1"))     steps = [("allocate", "app1", "node1")], observed = {"state[app1]": "RUNNING"}
+
+A *cell* is one entry of a variable of the spec, such as ``state[app1]``.
+
+`gangproof.designs.drivers.connecting` implements `Connection`, and `reference.external.drivers.DriverReply` is the
+`Reply`. These are protocols because `model` and `reference` may not import each other. So a new field of a reply must
+be added there too, with a default: users' drivers do not send it.
 """
 
 from __future__ import annotations

@@ -1,10 +1,20 @@
-"""One run of a driver. Each input and reply is judged against the spec as it happens.
+"""One run of a scheduler's code, through the user's *driver*. Each input and reply is judged by the spec as it happens.
+
+    run = DriverRun(vocabulary, driver, seed=7)   # starts a new scheduler
+    run.offers                                    # [("submit", "app1"), ("submit", "app2")]
+    run.send(("submit", "app1"))                  # the driver replies with the step allocate(app1, node1)
+    run.kind                                      # None, or FailureKind.STEP if the spec forbids that step
+
+An *input* is an action of the environment, or an *event*: something that only the driver knows, such as a clock tick.
+A reply has the scheduler's own steps, and may have an *observation*: the values of some cells of the spec's state.
 
 A driver need not report everything, so the spec may be in any of several states, the *candidates*. Each step or
-observation becomes a record of a log, and keeps the candidates that explain it. The run fails if none is left. The log
-is kept so that `conform` can explain the failure later.
+observation becomes a record of a log, and keeps the candidates that explain it. The run fails if none is left, or if
+all of them have violated a property. `failures` later explains that with `model.conform`, so the records must say
+exactly what was judged here.
 
-A run also notes where the scheduler came to rest. From that, `progress` tells whether it stopped short of a goal.
+A run also notes what it has exercised, and where the scheduler came to rest. From that, `progress` tells whether it
+stopped short of a goal.
 """
 
 from __future__ import annotations
@@ -52,6 +62,11 @@ class Exchange:
     input: Call
     steps: list[Call] = field(default_factory=list)
 
+    @property
+    def names(self) -> tuple[object, ...]:
+        """The name of the input, and that of each step."""
+        return tuple(call[0] for call in (self.input, *self.steps))
+
 
 class Rest(NamedTuple):
     """A point at which the scheduler does nothing more, unless an action of the environment changes the state."""
@@ -77,6 +92,7 @@ class RunCoverage:
     """How often each action was taken."""
     acceptance: Acceptance = field(default_factory=Acceptance)
     attempts: list[OfferedInput] = field(default_factory=list)
+    """The actions of the environment, whether the driver has applied them or not."""
     observations: int = 0
     """How often the driver reported cells of the state after an input."""
     has_urgent: bool = False
@@ -113,14 +129,15 @@ class _Rejected(Exception):
 
 
 class DriverRun:
-    """Starts a scheduler, and judges what it does with each input.
+    """Starts a scheduler, and judges what it does with each input. A failure raises nothing, but sets ``kind``.
 
-    If it ``may_decline`` the spec's flaw, no step is urgent, and a violation counts only if the rest of the reply fits
-    the spec too. The flaw may be in the effect of a step, and only that rest shows if the code has the same effect.
+    ``is_playing`` is for a run that plays a counterexample of the spec. The code may then avoid the flaw by leaving out
+    a step, so no step is urgent. And a violation counts only if the rest of the reply fits the spec too: the flaw may
+    be in the effect of a step, and only that rest shows if the code has the same effect.
     """
 
-    def __init__(self, vocabulary: Vocabulary, driver: Connection, seed: int, *, may_decline: bool = False) -> None:
-        self._may_decline = may_decline
+    def __init__(self, vocabulary: Vocabulary, driver: Connection, seed: int, *, is_playing: bool = False) -> None:
+        self._is_playing = is_playing
         self._vocabulary = vocabulary
         self._tracker = vocabulary.tracker
         self._driver = driver
@@ -142,6 +159,7 @@ class DriverRun:
         self._without_effect: set[Call] = set()
         """The calls since the candidates last changed."""
         self._unconfirmed: _Violation | None = None
+        """While playing, a violation that the rest of the present reply must still confirm."""
 
         # Why it has ended, if it has.
         self.kind: FailureKind | None = None
@@ -149,6 +167,7 @@ class DriverRun:
         """The step, property or error of a failure."""
         self._crash_origin: str | int | None = None
         self.ending: EndlessViolation | None = None
+        """If the failure is a deadlock or a loop, the spec's run to it."""
         self.whole_log: list[Record] = []
         """If ``records`` were cut at a violation, they and the rest of that reply."""
         self.unshown: list[str] = []
@@ -181,7 +200,8 @@ class DriverRun:
         """Whether it has failed at a step that is enabled, and so only by a fault such as a value out of range."""
         if self.kind is not FailureKind.STEP:
             return False
-        return bool(self._tracker.enabled(self.candidates, self._tracker.instances(self.records[-1].patterns)))
+        last_step = self._tracker.instances(self.records[-1].patterns)
+        return bool(self._tracker.enabled(self.candidates, last_step))
 
     @property
     def dead_end(self) -> Rest | None:
@@ -203,13 +223,14 @@ class DriverRun:
         self.ending = ending
         self._fail(FailureKind.PROPERTY, violated)
 
-    def doubt(self, unshown: list[str]) -> None:
-        """Take back the violation, because it rests on these cells."""
+    def mark_unshown(self, unshown: list[str]) -> None:
+        """Take back the violation, because it rests on these cells, which the driver has not reported."""
         self.kind = FailureKind.UNSHOWN
         self.unshown = unshown
 
     @contextmanager
     def _ending_on_error(self) -> Iterator[None]:
+        """Turn what goes wrong in one reply into the end of the run. At its end, a violation in it is confirmed."""
         try:
             yield
         except _Rejected as rejected:
@@ -226,7 +247,9 @@ class DriverRun:
             self._end_at(self._unconfirmed)
 
     def _end_at(self, violation: _Violation) -> None:
-        self.whole_log = self.records[:-1] if self.kind else self.records[:]  # without a step that is an error
+        """Cut the run back to the step that has violated the property."""
+        ends_with_error_in_spec = self.kind is not None
+        self.whole_log = self.records[:-1] if ends_with_error_in_spec else self.records[:]
         del self.records[violation.records :]
         if self.exchanges:
             del self.exchanges[-1].steps[violation.steps :]
@@ -272,19 +295,19 @@ class DriverRun:
         if reply.urgent is not None:
             self.urgent = reply.urgent
         if self.urgent:
-            self._judge_disabled((DISABLED + "|".join(self.urgent),))
+            any_urgent_action = "|".join(self.urgent)
+            self._judge_disabled((DISABLED + any_urgent_action,))
         self._update_offers(reply)
-        self._note_rest(call, before)
+        self._record_rest(call, before)
 
     def _update_offers(self, reply: Reply) -> None:
-        enabled = self._tracker.enabled(self.candidates, self._vocabulary.instances(self._vocabulary.inputs))
-        self.offers = [
-            *(self._vocabulary.calls[instance] for instance in sorted(enabled)),
-            *self._vocabulary.events(reply),
-        ]
+        vocabulary = self._vocabulary
+        enabled = self._tracker.enabled(self.candidates, vocabulary.instances(vocabulary.inputs))
+        actions = [vocabulary.calls[instance] for instance in sorted(enabled)]
+        self.offers = [*actions, *vocabulary.events(reply)]
         self.evidence.had_choice |= len(self.offers) > 1
 
-    def _note_rest(self, call: Call, before: Candidates) -> None:
+    def _record_rest(self, call: Call, before: Candidates) -> None:
         """Record a rest if each event on offer has been tried without effect."""
         if self.candidates == before:
             self._without_effect.add(call)
@@ -337,7 +360,8 @@ class DriverRun:
         self._advance(Record("", state=cells, at_once=at_once), after, FailureKind.STATE)
 
     def _judge_disabled(self, call: Call) -> None:
-        if self._may_decline:
+        """Require that the spec enables no such step here. Otherwise the scheduler has stopped too early."""
+        if self._is_playing:
             return
         self.evidence.has_urgent = True
         patterns, instances = self._vocabulary.step(call)
@@ -357,10 +381,11 @@ class DriverRun:
         self.records.append(record)
         if not after:
             raise _Rejected(failure, detail)
-        if (violated := violated_in_all(after)) and not self._unconfirmed:
-            if not self._may_decline:
-                raise _Rejected(FailureKind.PROPERTY, min(violated))
+        violated = violated_in_all(after)
+        if violated and not self._is_playing:
+            raise _Rejected(FailureKind.PROPERTY, min(violated))
+        if violated and not self._unconfirmed:
             steps = self.exchanges[-1].steps if self.exchanges else []
-            self._unconfirmed = _Violation(min(violated), len(self.records), len(steps))
+            self._unconfirmed = _Violation(min(violated), records=len(self.records), steps=len(steps))
         self.candidates = after
         self.evidence.visited.append(after)

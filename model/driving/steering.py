@@ -26,8 +26,9 @@ Steering only chooses among the inputs that the spec enables. A mistake here mak
 from __future__ import annotations
 
 import functools
+import itertools
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from random import Random
 from typing import Final
 
@@ -38,7 +39,7 @@ from model.driving.protocol import Call
 from model.driving.runs import DriverRun
 from model.driving.setbacks import Setbacks
 from model.driving.situations import Situations
-from model.driving.vocabulary import Vocabulary
+from model.driving.vocabulary import Vocabulary, actions_of
 
 _RUN_LENGTH: Final = 100
 """The most steps of planning in one run. A plan that is renewed again and again must not use up the test."""
@@ -50,6 +51,34 @@ _MOST_KEYS: Final = 200_000
 """Bounds the memory. A spec with so many situations gives random inputs enough that is new."""
 _TIMES_TAKEN: Final = 2
 """An action that was taken less often for each round is a goal."""
+_ACTIONS_FIRST_CHANCE: Final = 0.5
+"""The share of the steered runs that begin with the seldom taken actions, so that neither kind of goal starves."""
+_WAITING_CHANCE: Final = 0.5
+"""A missing step may need time to pass, or may never come. So we wait for it only in this share of the cases."""
+_UNSEEN_EFFECT: Final = 0.1
+"""An event that has never caused an action counts as if it had done so this often, and so keeps a small chance."""
+_CACHED_MASKS: Final = 100
+"""A test asks for only a few combinations of actions, again and again."""
+
+
+class _EventEffects:
+    """Learns which of the driver's events cause which steps of the scheduler."""
+
+    def __init__(self) -> None:
+        self._times_sent: Counter[object] = Counter()
+        self._times_followed: Counter[tuple[object, str | None]] = Counter()
+        """By the names of an event and of an action. None stands for any action."""
+
+    def add(self, event: Call, actions: list[str]) -> None:
+        """Count an event, whose reply had these actions."""
+        self._times_sent[event[0]] += 1
+        self._times_followed.update((event[0], action) for action in actions)
+        if actions:
+            self._times_followed[event[0], None] += 1
+
+    def chance(self, event: Call, action: str | None) -> float:
+        """Estimate how likely the event is to cause ``action``, or with None any action."""
+        return (self._times_followed[event[0], action] + _UNSEEN_EFFECT) / (self._times_sent[event[0]] + 1)
 
 
 class Steering:
@@ -61,19 +90,16 @@ class Steering:
         self._situations = situations
         self._counts = counts
         self._planner = Planner(vocabulary, self._situations, random.getrandbits(32))
-        self._actions = [each.action.name for each in vocabulary.tracker.semantics.instances]
-        """By instance."""
+        self._actions = [instance.action.name for instance in vocabulary.tracker.semantics.instances]
+        """The name of the action of each instance."""
         self._action_names = tuple(dict.fromkeys(self._actions))
-        self._mask = functools.lru_cache(100)(self._mask_of)
+        self._mask = functools.lru_cache(_CACHED_MASKS)(self._mask_of)
         self._sent: Counter[int] = Counter()
-        """By the key of an input in a situation."""
+        """How often each key was sent."""
         self._settled: set[int] = set()
         """Those that are no goals in this round, because they were sent often enough or seem out of reach."""
         self._setbacks = Setbacks()
-        self._events: Counter[object] = Counter()
-        """How often each event was sent."""
-        self._effects: Counter[tuple[object, object]] = Counter()
-        """How often each event was followed by each action, or under None by any."""
+        self._event_effects = _EventEffects()
         self._resting_phases: set[int] = set()
         """The values of variables such as a loop's phase that were seen after a reply. Only then can an input come."""
         self._is_overdue = False
@@ -94,8 +120,8 @@ class Steering:
         """The work that planning may still do. Each input of the test earns some."""
         return _WORK_PER_INPUT * self._counts.inputs - self._planner.work
 
-    def note(self, run: DriverRun, before: Candidates, call: Call, *, is_declined: bool) -> None:
-        """Learn from the latest input of any run."""
+    def learn_from(self, run: DriverRun, before: Candidates, call: Call, *, is_declined: bool) -> None:
+        """Learn from the latest input of any run, steered or not. It was sent in the states ``before``."""
         keys = self._situations.keys(call, before)
         if len(self._sent) < _MOST_KEYS:
             for key in keys:
@@ -108,40 +134,47 @@ class Steering:
             return
         self._resting_phases.update(self._situations.summary(run.candidates).phases)
         actions = _reported(run)
-        if any(0 < self._times_taken(action, run) <= actions.count(action) for action in actions):
-            self._setbacks.forgive_actions()  # plans may now use this new action, and get further
+        has_new_action = any(0 < self._times_taken(action, run) <= actions.count(action) for action in actions)
+        if has_new_action:  # plans may now use it, and get further
+            self._setbacks.forgive_actions()
         if call[0] not in self._vocabulary.inputs:
-            self._events[call[0]] += 1
-            self._effects.update((call[0], action) for action in actions)
-            self._effects[call[0], None] += bool(actions)
+            self._event_effects.add(call, actions)
 
     def inputs(self, run: DriverRun) -> Iterator[Call]:
-        """Yield inputs until no goal is in reach. The caller sends and notes each before it asks for the next."""
-        seeks_actions = self._random.random() < 0.5
+        """Yield inputs until no goal is in reach. The caller sends each, and calls `learn_from`, before the next."""
+        seeks_actions = self._random.random() < _ACTIONS_FIRST_CHANCE
         plan: list[PlanStep] = []
         for _ in range(_RUN_LENGTH):
             if not run.offers or self._allowance < -_OVERDRAFT:
                 return
-            rare = self._rare_actions(run) if seeks_actions else ()
-            if not rare and (untested := self._untested_offers(run)):
+            rare_actions = self._rare_actions(run) if seeks_actions else ()
+            untested = [] if rare_actions else self._untested_offers(run)
+            if untested:  # a goal is on offer, so it needs no plan
                 plan = []
                 yield self._random.choice(untested)
-            elif plan := self._renewed(plan, run, rare):
-                if event := self._waiting_event(run):
-                    yield event
-                    if self._position(plan, run, self._possible_steps(run)) != 0:
-                        plan = []
-                        continue
-                yield self._next_input(plan, run)
-                self._note_expected_steps(plan, run)
-                if self._is_done(plan, run):
-                    plan = []
-            elif rare:
+                continue
+
+            plan = self._renewed(plan, run, rare_actions)
+            if plan:
+                plan = yield from self._take_step(plan, run)
+            elif rare_actions:  # none of them is in reach, so turn to the keys
                 seeks_actions = False
             else:
-                if not run.exchanges:
+                if not run.exchanges:  # nothing is in reach of the initial state
                     self._begin_round()
                 return
+
+    def _take_step(self, plan: list[PlanStep], run: DriverRun) -> Generator[Call, None, list[PlanStep]]:
+        """Yield the input for the first step of ``plan``. Return the plan, or an empty one if it is done or void."""
+        event = self._waiting_event(run)
+        if event:
+            yield event
+            has_moved = self._position(plan, run, self._possible_steps(run)) != 0
+            if has_moved:
+                return []
+        yield self._next_input(plan, run)
+        self._forgive_taken_steps(plan, run)
+        return [] if self._is_done(plan, run) else plan
 
     def _renewed(self, old: list[PlanStep], run: DriverRun, rare: tuple[str, ...]) -> list[PlanStep]:
         """Return the rest of the plan if the run is still on it, or else a new plan."""
@@ -149,8 +182,9 @@ class Steering:
         new = old[self._position(old, run, first) :]
         if not new or any(step.key in self._setbacks.avoided for step in new):
             new = self._search(run, first, rare)
-        if old and not 0 < len(new) < len(old):
-            self._note_setback(old, run)
+        is_closer = 0 < len(new) < len(old)
+        if old and not is_closer:
+            self._blame_setback(old, run)
         return new
 
     def _position(self, plan: list[PlanStep], run: DriverRun, possible: Mask) -> int:
@@ -163,11 +197,11 @@ class Steering:
         """At times, return an event after a reply that lacked a step. That step may need time to pass."""
         events = self._offered_events(run) if self._is_overdue else []
         self._is_overdue = False
-        return self._random.choice(events) if events and self._random.random() < 0.5 else None
+        return self._random.choice(events) if events and self._random.random() < _WAITING_CHANCE else None
 
     def _is_done(self, plan: list[PlanStep], run: DriverRun) -> bool:
         """Whether the goal was the latest input, or is in its reply."""
-        if plan[-1].instance in self._vocabulary.calls:
+        if self._is_input(plan[-1]):
             return len(plan) == 1
         return self._actions[plan[-1].instance] in _reported(run)
 
@@ -204,31 +238,40 @@ class Steering:
         if call := self._vocabulary.calls.get(plan[0].instance):
             return call
         action = self._actions[self._expected(plan)[0].instance]
-        effect = action if self._times_taken(action, run) else None
+        effect = action if self._times_taken(action, run) else None  # for an unseen action, any effect is promising
         events = self._offered_events(run)
-        # An event that has never caused the action keeps a small chance.
-        chances = [(self._effects[event[0], effect] + 0.1) / (self._events[event[0]] + 1) for event in events]
+        chances = [self._event_effects.chance(event, effect) for event in events]
         return self._random.choices(events, chances)[0]
 
     def _expected(self, plan: list[PlanStep]) -> list[PlanStep]:
         """Return the scheduler's steps in the next reply. Those that the driver reports come first."""
-        own = plan[1:] if plan[0].instance in self._vocabulary.calls else plan
-        end = next((at for at, step in enumerate(own) if step.instance in self._vocabulary.calls), len(own))
-        return sorted(own[:end], key=lambda step: self._actions[step.instance] in self._vocabulary.unobserved)
+        after_input = plan[1:] if self._is_input(plan[0]) else plan
+        reply = itertools.takewhile(lambda step: not self._is_input(step), after_input)
+        return sorted(reply, key=self._is_unobserved)
 
-    def _note_setback(self, plan: list[PlanStep], run: DriverRun) -> None:
+    def _is_input(self, step: PlanStep) -> bool:
+        return step.instance in self._vocabulary.calls
+
+    def _is_unobserved(self, step: PlanStep) -> bool:
+        return self._actions[step.instance] in self._vocabulary.unobserved
+
+    def _blame_setback(self, plan: list[PlanStep], run: DriverRun) -> None:
         """The latest reply has not brought the goal closer. Blame the first step that failed, or else the goal."""
         reported = _reported(run)
-        lacking = [step for step in self._expected(plan) if self._actions[step.instance] not in reported]
-        later_inputs = [step for step in plan[1:-1] if step.instance in self._vocabulary.calls]
-        if lacking and (lacking[0] is plan[0] or self._actions[lacking[0].instance] not in self._vocabulary.unobserved):
-            self._setbacks.miss_on_the_way(lacking[0].key)
+        missing = next((step for step in self._expected(plan) if self._actions[step.instance] not in reported), None)
+        next_input = next(filter(self._is_input, plan[1:-1]), None)
+        goal = plan[-1]
+        # An unobserved step is never reported. It is to blame only if the plan begins with it.
+        if missing is not None and (missing is plan[0] or not self._is_unobserved(missing)):
+            self._setbacks.miss_on_the_way(missing.key)
             self._is_overdue = True
-        elif later_inputs and not self._is_offered(later_inputs[0], run):
-            self._setbacks.miss_on_the_way(later_inputs[0].key)
-        elif self._setbacks.miss(plan[-1].key):
-            self._settled.add(plan[-1].key)
-        self._setbacks.add(self._actions[plan[-1].instance])
+        elif next_input is not None and not self._is_offered(next_input, run):
+            self._setbacks.miss_on_the_way(next_input.key)
+        else:
+            is_given_up = self._setbacks.miss(goal.key)
+            if is_given_up:
+                self._settled.add(goal.key)
+        self._setbacks.add(self._actions[goal.instance])
 
     def _is_offered(self, step: PlanStep, run: DriverRun) -> bool:
         """Whether the input is on offer in its planned situation. One without a subject fits any situation."""
@@ -237,7 +280,7 @@ class Steering:
             return True
         return call in run.offers and step.key == self._situations.key(call, run.candidates)
 
-    def _note_expected_steps(self, plan: list[PlanStep], run: DriverRun) -> None:
+    def _forgive_taken_steps(self, plan: list[PlanStep], run: DriverRun) -> None:
         """Forget the earlier misses of each planned step that the latest reply has."""
         reported = _reported(run)
         for step in self._expected(plan):
@@ -249,6 +292,7 @@ class Steering:
         self._settled = {key for key, count in self._sent.items() if count >= self.round}
 
     def _rare_actions(self, run: DriverRun) -> tuple[str, ...]:
+        """Return the actions that are goals, because they were seldom taken and are not given up."""
         return tuple(
             action
             for action in self._action_names
@@ -278,4 +322,4 @@ class Steering:
 def _reported(run: DriverRun) -> list[str]:
     """Return the actions in the latest reply, with both alternatives of ``a|b``."""
     steps = run.exchanges[-1].steps if run.exchanges else []
-    return [action for step in steps for action in str(step[0]).split("|")]
+    return [action for step in steps for action in actions_of(step)]

@@ -8,6 +8,9 @@ The spec follows the code's steps, but makes its own writes. Suppose that the sp
 So we give each cell that the property reads all the values that it could have in the code. The code is accused only if
 the property is violated with all of them. Here ``used = 0`` would keep it, unless the driver has reported ``used``.
 
+A *cell* is one entry of a variable, and the *driver* is the user's adapter to the code. To allow a cell too many values
+only leaves the answer UNKNOWN. To allow it too few may accuse code that is right.
+
 A cell that the driver has not reported can have any value, with three exceptions:
 
 - The last step tested the cell and changed it, as ``cancel`` does with ``runs[job1]``. Then it has left its old value.
@@ -22,7 +25,7 @@ import functools
 import itertools
 import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from model.conform import Record
 from model.driving.vocabulary import Vocabulary
@@ -46,14 +49,23 @@ def unshown_cells(
     trace = trace or vocabulary.tracker.conform(records).run
     assert trace is not None, "the spec allows these records"
     run = _SpecRun(vocabulary, trace, _last_observed(records))
-    found = [run.unshown(name, position) for position in run.violations(name)]
-    return min(found, key=len, default=[])
+    at_each_violation = [run.unshown(name, position) for position in run.violations(name)]
+    return min(at_each_violation, key=len, default=[])
 
 
 def _last_observed(records: Sequence[Record]) -> set[str]:
     """The names of the cells that were reported after the last step."""
     since_last_step = itertools.takewhile(lambda record: not record.patterns, reversed(records))
     return {cell for record in since_last_step for cell in record.state}
+
+
+class _Requirement(NamedTuple):
+    """What a property asks of the state at which it is violated."""
+
+    conditions: list[Expr]
+    """The expressions that the violation depends on."""
+    is_met_by: Callable[[State], bool]
+    """Whether another state in that place would be free of the violation."""
 
 
 class _SpecRun:
@@ -73,74 +85,86 @@ class _SpecRun:
         self._observed: Final = {cell for name in observed for cell in vocabulary.tracker.cells_by_name[name]}
 
     def violations(self, name: str) -> list[int]:
-        """The positions of the first and the last state that violate the property. An ending has only its last."""
-        claim = self._vocabulary.tracker.properties.get(name)
-        if claim is None or not claim.kind.is_universal:
+        """The positions of the first and the last state that violate the property.
+
+        For a deadlock or a liveness property, that is only the end of the run.
+        """
+        declared = self._vocabulary.tracker.properties.get(name)
+        if declared is None or not declared.kind.is_universal:
             return [len(self._steps)]
-        positions = range(1 if claim.kind is PropertyKind.STEP else 0, len(self._states))
-        violating = [position for position in positions if not self._holds(claim, position, self._states[position])]
-        return sorted({*violating[:1], *violating[-1:]})
+        first = 1 if declared.kind is PropertyKind.STEP else 0  # a step needs a state before it
+        positions = range(first, len(self._states))
+        violating = [position for position in positions if not self._holds(declared, position, self._states[position])]
+        return sorted({violating[0], violating[-1]}) if violating else []
 
     def unshown(self, name: str, position: int) -> list[str]:
         """The names of the cells with whose other values the state at ``position`` might not violate the property."""
         state = self._states[position]
-        conditions, is_cured = self._claim(name, position)
-        variables = {part.variable.name for root in conditions for part in walk(root) if isinstance(part, Read)}
-        possible = self._possible_values(variables, position)
+        requirement = self._requirement(name, position)
+        reads = (part for condition in requirement.conditions for part in walk(condition) if isinstance(part, Read))
+        possible = self._possible_values({read.variable.name for read in reads}, position)
 
         # Single cells make the better message, and they usually decide.
-        deciding = [
-            cell
-            for cell, values in possible.items()
-            if any(is_cured(_with_values(state, {cell: value})) for value in values[:_MOST_COMBINATIONS])
-        ]
+        deciding = []
+        for cell, values in possible.items():
+            variants = (_with_values(state, {cell: value}) for value in values[:_MOST_COMBINATIONS])
+            if any(map(requirement.is_met_by, variants)):
+                deciding.append(cell)
         if not deciding:
-            is_too_open = math.prod(map(len, possible.values())) > _MOST_COMBINATIONS
-            if is_too_open or any(map(is_cured, _combinations(state, possible))):
+            has_too_many = math.prod(map(len, possible.values())) > _MOST_COMBINATIONS
+            if has_too_many or any(map(requirement.is_met_by, _combinations(state, possible))):
                 deciding = list(possible)
-        return [
-            name for name, cells in self._vocabulary.tracker.cells_by_name.items() if not cells.isdisjoint(deciding)
-        ]
+        cells_by_name = self._vocabulary.tracker.cells_by_name
+        return [cell_name for cell_name, cells in cells_by_name.items() if not cells.isdisjoint(deciding)]
 
     # ---- what the property asks of a state
 
-    def _claim(self, name: str, position: int) -> tuple[list[Expr], Callable[[State], bool]]:
-        """The conditions that the violation reads, and whether another state at ``position`` would be free of it."""
+    def _requirement(self, name: str, position: int) -> _Requirement:
         if name == DEADLOCK_FREE:
             guards = [action.guard for action in self._machine.actions if action.name in self._vocabulary.inputs]
-            return [*guards, *(terminal.condition for terminal in self._machine.terminals)], self._is_not_stuck
-        claim = self._vocabulary.tracker.properties[name]
-        if claim.kind.is_universal:
-            return [claim.condition], functools.partial(self._holds, claim, position)
-        missed = self._missed_goals(claim, self._states[position])
-        return [claim.condition], lambda state: not missed <= self._missed_goals(claim, state)
+            terminals = [terminal.condition for terminal in self._machine.terminals]
+            return _Requirement([*guards, *terminals], self._is_not_stuck)
+        declared = self._vocabulary.tracker.properties[name]
+        if declared.kind.is_universal:
+            return _Requirement([declared.condition], functools.partial(self._holds, declared, position))
 
-    def _holds(self, claim: Property, position: int, state: State) -> bool:
-        if claim.kind is PropertyKind.STEP:
-            return bool(self._semantics.evaluate(claim.condition, self._states[position - 1], {}, state))
-        return bool(self._semantics.evaluate(claim.condition, state, {}))
+        missed = self._missed_goals(declared, self._states[position])
+
+        def reaches_a_missed_goal(state: State) -> bool:
+            return bool(missed - self._missed_goals(declared, state))
+
+        return _Requirement([declared.condition], reaches_a_missed_goal)
+
+    def _holds(self, declared: Property, position: int, state: State) -> bool:
+        """Whether an invariant or a step property would hold if the run had ``state`` at ``position``."""
+        if declared.kind is PropertyKind.STEP:
+            return bool(self._semantics.evaluate(declared.condition, self._states[position - 1], {}, state))
+        return bool(self._semantics.evaluate(declared.condition, state, {}))
 
     def _is_not_stuck(self, state: State) -> bool:
         """The code has shown that it takes no step of its own. But it never got the inputs that the spec disables."""
         inputs = (self._semantics.instances[number] for number in self._vocabulary.calls)
         return self._semantics.is_terminal(state) or any(self._semantics.is_enabled(step, state) for step in inputs)
 
-    def _missed_goals(self, claim: Property, state: State) -> set[tuple[int, ...]]:
+    def _missed_goals(self, declared: Property, state: State) -> set[tuple[int, ...]]:
         """The values of the parameters of a liveness property for which its goal is false in ``state``."""
-        symbols = [symbol.uid for symbol in claim.parameters]
-        cases = itertools.product(*(self._machine.values(symbol.domain) for symbol in claim.parameters))
+        symbols = [symbol.uid for symbol in declared.parameters]
+        cases = itertools.product(*(self._machine.values(symbol.domain) for symbol in declared.parameters))
         return {
             case
             for case in cases
-            if not self._semantics.evaluate(claim.condition, state, dict(zip(symbols, case, strict=True)))
+            if not self._semantics.evaluate(declared.condition, state, dict(zip(symbols, case, strict=True)))
         }
 
     # ---- what the code's state could be
 
     def _possible_values(self, variables: Collection[str], position: int) -> dict[int, Sequence[int]]:
         """The values that the code could have at ``position``, in those cells of ``variables`` that have several."""
-        state, cells = self._states[position], self._semantics.cells
-        known = {cell for cell in self._observed if state[cell] == self._states[-1][cell]} | self._repeated_cells()
+        state = self._states[position]
+        cells = self._semantics.cells
+        # The observation is of the last state. It also tells about an earlier one in which the cell was the same.
+        observed = {cell for cell in self._observed if state[cell] == self._states[-1][cell]}
+        known = observed | self._repeated_cells()  # the second exception in the module's docstring
         moved = self._moved_by(position - 1) if position else set()
         partly_known = {cells[cell].variable.name for cell in known | moved}
         named = self._named_elements(position)
@@ -150,19 +174,21 @@ class _SpecRun:
             if number in known or cell.variable.name not in variables:
                 continue
             values: Sequence[int] = self._machine.values(cell.variable.domain)
-            is_idle = all(earlier[number] == values[0] for earlier in self._states[: position + 1])
+            has_first_value = all(earlier[number] == values[0] for earlier in self._states[: position + 1])
             is_named = named.issuperset(zip(cell.variable.sorts, cell.indices, strict=True))
-            if is_idle and not is_named and cell.variable.name in partly_known:
+            if has_first_value and not is_named and cell.variable.name in partly_known:  # the third exception
                 continue
-            if number in moved:
-                values = [value for value in values if value != self._states[position - 1][number]]
+            if number in moved:  # the first exception
+                old_value = self._states[position - 1][number]
+                values = [value for value in values if value != old_value]
             if len(values) > 1:
                 possible[number] = values
         return possible
 
     def _moved_by(self, position: int) -> set[int]:
         """The cells that the step at ``position`` changes to a value with which it could not have happened."""
-        step, before, after = self._steps[position], self._states[position], self._states[position + 1]
+        step = self._steps[position]
+        before, after = self._states[position : position + 2]
         if step.action.name in self._vocabulary.unobserved:
             return set()
         changed = (cell for cell, value in enumerate(after) if value != before[cell])
