@@ -11,4 +11,14 @@ A user's file is loaded in one of two ways:
 
 - The command line and the function ``fuzz`` run it in a process of its own (files.py, host.py), with the same guard.
 - Other Python callers import it into their own process (imports.py), so that they can share objects with it.
+
+A call goes through these modules:
+
+    loading    finds the policy, and wraps it in a Guard
+    guard      reads the options, and checks the answer (evictions, properties)
+    session    is the run that the call belongs to: one decision, or a whole simulation (runs, monitor)
+    instance   keeps the policy's state, and calls it here (calls), in its file's process (files), or as a program
+    results    converts what it returns
+
+`drivers` does the same for a *driver*, the user's adapter between a scheduler and a spec.
 """

@@ -1,4 +1,15 @@
-"""The failures of a user's policy."""
+"""The errors that say that a user's scheduler has failed, and the parts of their messages.
+
+A *policy* is a scheduler that maps a cluster to a placement. Its author needs their own line, and not our traceback:
+
+    the policy mine crashed at mine.py:7: KeyError: 'gpu'
+                               user_line  describe
+
+A policy that is named or configured wrongly gives an InputError instead, which says nothing of its quality.
+
+These errors are pickled when the policy runs in another process. Pickle calls the class with the message alone, and
+then restores the attributes. So every other parameter needs a default.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +17,7 @@ import os
 import traceback
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, Final, Self
 
 from gangproof.runtime.errors import UserError
 from gangproof.runtime.owners import owner_of
@@ -14,6 +25,10 @@ from reference.errors import one_line, shorten
 
 if TYPE_CHECKING:
     from reference.validate import Violation
+
+
+_MAX_DESCRIPTION: Final = 300
+"""An exception's message may have a whole cluster in it. So many characters are about three lines of a terminal."""
 
 
 class PolicyError(UserError):
@@ -38,13 +53,13 @@ class PolicyTimeout(PolicyError):
 class InvalidPlacement(PolicyError):
     """A policy's placement failed validation."""
 
-    exit_status = 1
+    exit_status = 1  # a violation, whereas the other errors count as bad input
     violations: tuple[Violation, ...] = ()
 
     @classmethod
     def of(cls, policy: str, violations: Sequence[Violation]) -> Self:
         """Return the error that names the first of ``violations``."""
-        more = f" (and {len(violations) - 1} more)" if violations[1:] else ""
+        more = f" (and {len(violations) - 1} more)" if len(violations) > 1 else ""
         error = cls(f"the placement of {policy} failed validation: {violations[0]}{more}")
         error.violations = tuple(violations)
         return error
@@ -53,16 +68,25 @@ class InvalidPlacement(PolicyError):
 def user_line(error: BaseException) -> str:
     """Return ``FILE:LINE`` of the innermost frame of the user's code, or of the innermost frame if there is none."""
     frames = traceback.extract_tb(error.__traceback__)
-    own = [each for each in frames if not owner_of(each.filename).is_shipped]
-    if own:  # the first is the policy itself, and libraries that it calls are in other folders
-        own = [each for each in own if Path(each.filename).parent == Path(own[0].filename).parent]
-    own = [each for each in own if not each.filename.startswith("<frozen")] or frames
-    file = own[-1].filename
-    if "ipykernel_" in file or file.startswith("<ipython"):
-        return f"line {own[-1].lineno} of its cell"
-    return f"{file.removeprefix(f'{Path.cwd()}{os.sep}')}:{own[-1].lineno}"
+    frame = (_user_frames(frames) or frames)[-1]
+    is_in_notebook = "ipykernel_" in frame.filename or frame.filename.startswith("<ipython")
+    if is_in_notebook:  # the name of a cell's file would mean nothing to the user
+        return f"line {frame.lineno} of its cell"
+    file = frame.filename.removeprefix(f"{Path.cwd()}{os.sep}")
+    return f"{file}:{frame.lineno}"
+
+
+def _user_frames(frames: traceback.StackSummary) -> list[traceback.FrameSummary]:
+    """The outermost frame that is not ours is the policy itself. Libraries that it calls are in other folders."""
+    not_ours = [frame for frame in frames if not owner_of(frame.filename).is_shipped]
+    if not not_ours:
+        return []
+    folder = Path(not_ours[0].filename).parent
+    beside_policy = (frame for frame in not_ours if Path(frame.filename).parent == folder)
+    return [frame for frame in beside_policy if not frame.filename.startswith("<frozen")]  # Python's import machinery
 
 
 def describe(error: BaseException) -> str:
     """Return the type and message of an exception in one line."""
-    return shorten(one_line(f"{type(error).__name__}: {error}".removesuffix(": ")), 300)
+    text = f"{type(error).__name__}: {error}".removesuffix(": ")  # it may have no message
+    return shorten(one_line(text), _MAX_DESCRIPTION)

@@ -33,7 +33,9 @@ _COLLECTIONS: Final = 4
 _SETTLE_SECONDS: Final = 0.005
 """A worker thread still holds a future for a moment after it has woken those who wait for it."""
 _RECEIPT: Final = "_gangproof_receipt"
+"""The attribute of a future that holds its `_Receipt`."""
 _STARTERS: Final = ("threading", "asyncio.events", "concurrent.futures._base", "concurrent.futures.thread")
+"""The modules whose frames come before the scheduler's in the traceback of a thread or a callback."""
 
 
 def is_crash(error: BaseException | None) -> bool:
@@ -73,8 +75,11 @@ class Futures:
         self._new: list[weakref.ref[AnyFuture]] = []
         """Other threads append to this."""
         self._running: list[weakref.ref[AnyFuture]] = []
+        """Those that were not done at the last look. All references are weak, so that we keep no future alive."""
         self._unread: list[tuple[weakref.ref[AnyFuture], str]] = []
+        """Those whose crash was unread at the last look, each with its error."""
         self._was_read: dict[str, bool] = {}
+        """For each error, whether any future with it was read."""
         self._collections = 0
         _hooks.add(self)
 
@@ -94,7 +99,8 @@ class Futures:
     def errors(self) -> dict[str, bool]:
         """Return each error that a kept future has had, such as ``KeyError at a.py:7``, and if one was ever read."""
         self._update()
-        if self._collections < _COLLECTIONS and not all(self._was_read[error] for _, error in self._unread):
+        has_unread_error = not all(self._was_read[error] for _, error in self._unread)
+        if has_unread_error and self._collections < _COLLECTIONS:  # its future may be garbage, and so a crash
             self._collections += 1
             time.sleep(_SETTLE_SECONDS)
             gc.collect()
@@ -105,27 +111,38 @@ class Futures:
         self._update()
         for reference, _ in self._unread:
             if (future := reference()) is not None:
-                future.exception()
+                future.exception()  # marks it as read
         self._unread.clear()
 
     def _update(self) -> None:
-        while self._new:
+        """Move each future on, from new to running to unread. One that succeeds, or is read, is forgotten."""
+        while self._new:  # one by one, because other threads may be appending
             self._running.append(self._new.pop())
-        running, self._running = self._running, []
-        for reference in running:
+        self._update_running()
+        self._update_unread()
+
+    def _update_running(self) -> None:
+        still_running = []
+        for reference in self._running:
             future = reference()
-            if future is not None and not future.done():
-                self._running.append(reference)
-            elif future is not None and (error := _unread_error(future)) is not None:
-                self._unread.append((reference, _place_of(error)))
-        unread, self._unread = self._unread, []
-        for reference, place in unread:
+            if future is None:
+                continue
+            if not future.done():
+                still_running.append(reference)
+            elif (error := _unread_error(future)) is not None:
+                self._unread.append((reference, _type_and_line(error)))
+        self._running = still_running
+
+    def _update_unread(self) -> None:
+        still_unread = []
+        for reference, error in self._unread:
             future = reference()
             # If it was freed unread, that is reported as a crash, which ends the test.
             is_read = future is None or _unread_error(future) is None
-            self._was_read[place] = self._was_read.get(place, False) or is_read
+            self._was_read[error] = self._was_read.get(error, False) or is_read
             if not is_read:
-                self._unread.append((reference, place))
+                still_unread.append((reference, error))
+        self._unread = still_unread
 
 
 def _unread_error(future: AnyFuture) -> BaseException | None:
@@ -137,7 +154,7 @@ def _unread_error(future: AnyFuture) -> BaseException | None:
     return future._exception if future._log_traceback and is_crash(future._exception) else None
 
 
-def _place_of(error: BaseException) -> str:
+def _type_and_line(error: BaseException) -> str:
     where = f" at {user_line(from_the_target(error))}" if error.__traceback__ else ""
     return f"{type(error).__name__}{where}"
 
@@ -155,9 +172,9 @@ class _Hooks:
         with self._lock:
             if not self._open:
                 self._wrap(concurrent.futures.Future, "__init__", self._create_concurrent)
-                self._wrap(concurrent.futures.Future, "set_exception", _fail)
-                self._wrap(concurrent.futures.Future, "result", _read)
-                self._wrap(concurrent.futures.Future, "exception", _read)
+                self._wrap(concurrent.futures.Future, "set_exception", _set_exception)
+                self._wrap(concurrent.futures.Future, "result", _read_result)
+                self._wrap(concurrent.futures.Future, "exception", _read_result)
                 self._wrap(asyncio.BaseEventLoop, "create_task", self._create_in_loop)
                 self._wrap(asyncio.BaseEventLoop, "create_future", self._create_in_loop)
             self._open = (futures, *self._open)
@@ -171,7 +188,8 @@ class _Hooks:
 
     def _wrap(self, owner: type, name: str, wrapper: Callable[..., Any]) -> None:
         """``wrapper`` gets the original method before its arguments."""
-        original = self._originals[owner, name] = getattr(owner, name)
+        original = getattr(owner, name)
+        self._originals[owner, name] = original
 
         @functools.wraps(original)
         def method(*arguments: Any, **keywords: Any) -> Any:
@@ -194,19 +212,20 @@ class _Hooks:
                 return
 
 
-def _fail(original: Callable[..., None], future: AnyFuture, exception: BaseException | None) -> None:
+def _set_exception(original: Callable[..., None], future: AnyFuture, exception: BaseException | None) -> None:
     """Note the error first, because the original wakes those who will read it."""
     if is_crash(exception) and not future.done() and (receipt := getattr(future, _RECEIPT, None)):
         receipt.error = exception
     original(future, exception)
 
 
-def _read(original: Callable[..., Any], future: AnyFuture, timeout: float | None = None) -> Any:
+def _read_result(original: Callable[..., Any], future: AnyFuture, timeout: float | None = None) -> Any:
+    """Wraps ``result`` and ``exception``. Either one marks the error as read."""
     try:
         return original(future, timeout)
     finally:
         # `wait` looks at the exceptions for FIRST_EXCEPTION, but does not pass them on.
-        caller = sys._getframe(2).f_globals.get("__name__")
+        caller = sys._getframe(2).f_globals.get("__name__")  # frame 1 is the method that `_Hooks._wrap` has made
         is_a_look = original.__name__ == "exception" and caller == "concurrent.futures._base"
         if future.done() and not is_a_look and (receipt := getattr(future, _RECEIPT, None)):
             receipt.error = None

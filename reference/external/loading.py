@@ -1,4 +1,17 @@
-"""Makes a guarded ``Policy`` from a function, ``FILE.py:NAME`` or ``exec:COMMAND``."""
+"""Turns what a user names as a scheduling policy into a `Policy` that is safe to call.
+
+    load("exec:./my-scheduler")   a program
+    load("mine.py:place")         a function, a class or a `Policy` in a file
+    load("mine.py")               the only one of those in the file
+    guarded("place", function)    what a caller in Python already has
+
+A `Policy` is a record of the scheduling function and of what it supports. The user's code in it is its *target*. We
+wrap that in a `Guard`, which handles crashes, hangs and invalid placements.
+
+A file is imported either here or in a process of its own; `is_isolating` decides. In the second case the user's code
+must stay over there. So if the file defines a whole `Policy`, we fetch only its plain fields, and replace each field
+that has code by a stub that calls the other process. A new field of `Policy` that holds a function belongs in `_HOOKS`.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +21,7 @@ from dataclasses import fields, replace
 from functools import partial
 from operator import methodcaller
 from types import ModuleType
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from gangproof.runtime.user_files import is_isolating
 from reference.cluster.features import Feature
@@ -26,40 +39,71 @@ from reference.framework.policy import Policy, PolicyName
 from reference.framework.registry import EXEC
 
 _HOOKS: Final = ("features_with", "keeps_composites")
+"""The optional fields of a `Policy` that are functions, apart from ``schedule``."""
 
 
 def load(reference: str) -> Policy:
-    """Return the policy of ``FILE.py:NAME`` or ``exec:COMMAND``. Raises InputError."""
+    """Return the policy of ``FILE.py:NAME``, ``FILE.py`` or ``exec:COMMAND``. Raises InputError."""
     if reference.startswith(EXEC):
         return guarded(reference, Program.parse(reference.removeprefix(EXEC)))
-    file, _, name = (reference, "", "") if reference.endswith(".py") else reference.rpartition(":")
-    if not is_isolating():
-        local = LocalObject(LocalFile(file, "policy"), partial(_find_target, file, name))
-        found = _find(file, name, local.file.module)
-        if isinstance(found, Policy) and callable(_target(found)):
-            return guarded(reference, replace(found, schedule=Guard(reference, local)))
-        return guarded(reference, found if isinstance(found, Policy) else local)
-    source = HostedObject(UserFile(file), partial(_find, file, name))
-    target = replace(source, find=partial(_find_target, file, name))
-    outline = source.apply(_outline)
+    if reference.endswith(".py"):
+        file, name = reference, ""
+    else:
+        file, _, name = reference.rpartition(":")
+    source = _in_own_process(reference, file, name) if is_isolating() else _in_this_process(reference, file, name)
+    return guarded(reference, source)
+
+
+def _in_this_process(reference: str, file: str, name: str) -> Policy | Target:
+    # The target is a `LocalObject`, and not the function itself, so that a test can get fresh copies of the file.
+    target = LocalObject(LocalFile(file, "policy"), partial(_find_target, file, name))
+    defined = _find(file, name, target.file.module)
+    if not isinstance(defined, Policy):
+        return target
+    if not callable(_target(defined)):  # it runs a program, or the policy of another file
+        return defined
+    return replace(defined, schedule=Guard(reference, target))
+
+
+def _in_own_process(reference: str, file: str, name: str) -> Policy | Target:
+    defined = HostedObject(UserFile(file), partial(_find, file, name))
+    target = replace(defined, find=partial(_find_target, file, name))
+    outline = defined.apply(_outline)
     if outline is None:
-        return guarded(reference, target)
-    outline["schedule"] = Guard(reference, outline["schedule"] or target)
-    outline["simulator"] = HostedLocation(outline["simulator"])
-    outline["simulator"].file = source.file
-    for hook in _HOOKS:
-        outline[hook] = partial(_call_hook, source, hook) if outline[hook] else None
-    return guarded(reference, Policy(**outline))
+        return target
+    simulator = HostedLocation(outline.plain_fields["simulator"])
+    simulator.file = defined.file
+    stubs: dict[str, Any] = {
+        "schedule": Guard(reference, outline.program or target),
+        "simulator": simulator,
+        **{hook: partial(_call_hook, defined, hook) if hook in outline.hooks else None for hook in _HOOKS},
+    }
+    return Policy(**outline.plain_fields | stubs)
 
 
-def _outline(found: object) -> dict[str, Any] | None:
-    """Return the fields of a ``Policy`` without its code, which stays in the file's process."""
-    if not isinstance(found, Policy):
+class _Outline(NamedTuple):
+    """A `Policy` without its code."""
+
+    plain_fields: dict[str, Any]
+    hooks: list[str]
+    """Those of `_HOOKS` that it has."""
+    program: Program | None
+    """If its target is a program, we can run that ourselves."""
+
+
+def _outline(defined: object) -> _Outline | None:
+    """Runs in the file's process. Return None for a plain function or class."""
+    if not isinstance(defined, Policy):
         return None
-    outline = {each.name: getattr(found, each.name) for each in fields(Policy)}
-    outline["schedule"] = target if isinstance(target := _target(found), Program) else None
-    outline["simulator_arguments"] = portable(found.simulator_arguments)
-    return outline | {hook: bool(outline[hook]) for hook in _HOOKS}
+    with_code = ("schedule", *_HOOKS)
+    plain_fields = {field.name: getattr(defined, field.name) for field in fields(Policy) if field.name not in with_code}
+    plain_fields["simulator_arguments"] = portable(defined.simulator_arguments)
+    target = _target(defined)
+    return _Outline(
+        plain_fields,
+        hooks=[hook for hook in _HOOKS if getattr(defined, hook)],
+        program=target if isinstance(target, Program) else None,
+    )
 
 
 def _call_hook(source: HostedObject, hook: str, *arguments: object) -> Any:
@@ -74,44 +118,52 @@ def _find(file: str, name: str, module: ModuleType) -> Policy | Target:
     offered = _offered(module)
     if not name and len(offered) == 1:
         name = offered[0]
-    found: Policy | Target | None = getattr(module, name, None)
-    if not isinstance(found, Policy) and not callable(found):
+    defined: Policy | Target | None = getattr(module, name, None)
+    if not isinstance(defined, Policy) and not callable(defined):
         problem = f"no function or Policy is named {name!r}" if name else f"name the policy, as in {file}:NAME"
         raise InputError(f"{problem}; the file defines {', '.join(offered) or 'none'}", "", file)
-    return found
+    return defined
 
 
 def _offered(module: ModuleType) -> list[str]:
     """Return the names of the file's functions and policies, or else of its policy classes."""
-    public = {key: value for key, value in vars(module).items() if not key.startswith("_")}
-    own = {key for key, value in public.items() if getattr(value, "__module__", "") == module.__name__}
-    plain = [k for k, value in public.items() if isinstance(value, Policy) or (inspect.isfunction(value) and k in own)]
-    return plain or [key for key, value in public.items() if key in own and method_of(value)]
+    functions_and_policies = []
+    classes = []
+    for name, value in vars(module).items():
+        if name.startswith("_"):
+            continue
+        is_defined_here = getattr(value, "__module__", "") == module.__name__
+        if isinstance(value, Policy) or (is_defined_here and inspect.isfunction(value)):
+            functions_and_policies.append(name)
+        elif is_defined_here and method_of(value):
+            classes.append(name)
+    return functions_and_policies or classes
 
 
 def _target(source: Policy | Target) -> Target:
+    """Return the user's code, without a `Policy` or a `Guard` around it."""
     target = source.schedule if isinstance(source, Policy) else source
     return target.target if isinstance(target, Guard) else target
 
 
 def guarded(name: str, source: Policy | Target) -> Policy:
-    """Return a policy whose ``name`` leads ``get_policy`` back to it, and that has the reserved options."""
-    label = PolicyName(name)
+    """Return a policy that runs ``source`` in a `Guard`, and takes the guard's options, such as ``timeout``."""
     inner = source if isinstance(source, Policy) else Policy(name, Guard(name, source))
-    parse_accepted(inner.accepts)
+    parse_accepted(inner.accepts)  # raises InputError now, and not in the middle of a run
 
     def features_with(options: Mapping[str, object]) -> frozenset[Feature]:
         # Priorities reach every user's policy, so no caveat may say that they are ignored.
         return inner.supported(options) | parse_features(options.get("features", ())) | {Feature.PRIORITY}
 
-    guard = Guard(name, _target(inner))
-    label.policy = replace(inner, name=label, schedule=guard, features_with=features_with)
+    # Engines pass policies on by name. This name is a string that also leads `get_policy` back to the policy.
+    label = PolicyName(name)
+    label.policy = replace(inner, name=label, schedule=Guard(name, _target(inner)), features_with=features_with)
     return label.policy
 
 
 def parse_features(given: object) -> frozenset[Feature]:
     """Convert features, their names, a comma-separated list of names, or ``all``. Raises InputError."""
-    known = {each.name.lower(): each for each in Feature}
+    known = {feature.name.lower(): feature for feature in Feature}
     names = parse_names("feature", given, [*known, "all"])
     # A policy with flavors must also return reservations, which counts cannot express.
     implied = frozenset(Feature) - {Feature.FLAVORS} if "all" in names else frozenset()

@@ -1,4 +1,15 @@
-"""Sends Python values between gangproof and the process of a user's file."""
+"""Sends Python values between gangproof and the separate process in which a user's file runs.
+
+A message is a pickle, after its length. gangproof sends one `ImportRequest`, and then any number of `CallRequest`s. The
+process answers each with an `Answer`.
+
+The user's own values need care. Unpickling an object imports the module of its class, and gangproof's process must
+never run the user's code. So such a value is wrapped:
+
+    send(connection, Portable.of(MyState()))
+    receive(connection)    # in the file's process: a MyState
+                           # in gangproof's process: a Portable that prints as <MyState>, and can be sent back
+"""
 
 from __future__ import annotations
 
@@ -7,8 +18,11 @@ import pickle
 import socket
 import struct
 import sys
+from collections.abc import Callable
 from contextlib import suppress
-from typing import Any, ClassVar, Final
+from pathlib import Path
+from types import ModuleType
+from typing import Any, ClassVar, Final, NamedTuple
 
 import cloudpickle
 
@@ -17,6 +31,36 @@ from gangproof.runtime.owners import PACKAGES
 _LENGTH: Final = struct.Struct("Q")
 NO_SIGPIPE: Final = getattr(socket, "MSG_NOSIGNAL", 0)
 """The command line ends on SIGPIPE, which a message to a process that has died would raise."""
+_MAX_READ: Final = 1 << 20
+"""`recv` allocates as many bytes as it is asked for, however few have come."""
+
+
+class ImportRequest(NamedTuple):
+    """Import the user's ``file``, which is at ``path``. The answer is whether the process can be forked."""
+
+    file: str
+    path: Path
+    argv: list[str]
+    preload: object
+    """It is only unpickled. That imports our modules, before a neighbour such as queue.py can hide theirs."""
+
+
+class CallRequest(NamedTuple):
+    """Apply ``function`` to the object with this ``number``, which stays in the file's process."""
+
+    number: int
+    function: Callable[[Any], Any]
+    create: Callable[[ModuleType], Any] | None
+    """In the first call, what makes the object from the file's module."""
+    dropped: list[int]
+    """The numbers of other objects, which gangproof no longer needs."""
+
+
+class Answer(NamedTuple):
+    """The ``value`` of a request, or the ``error`` to raise."""
+
+    value: Any = None
+    error: Exception | None = None
 
 
 def send(connection: socket.socket, value: object) -> None:
@@ -37,7 +81,8 @@ def receive(connection: socket.socket) -> Any:
 def _read(connection: socket.socket, size: int) -> bytearray:
     data = bytearray()
     while len(data) < size:
-        if not (chunk := connection.recv(min(size - len(data), 1 << 20))):
+        chunk = connection.recv(min(size - len(data), _MAX_READ))
+        if not chunk:
             raise ConnectionResetError
         data += chunk
     return data
@@ -47,10 +92,11 @@ class Portable:
     """A user's value. It arrives as itself where its classes exist, and elsewhere as this object with its ``text``."""
 
     may_import: ClassVar[bool] = False
-    """False in gangproof's own process, which must not import a user's modules."""
+    """`host` sets this in the file's process. gangproof's own process must not import a user's modules."""
 
     def __init__(self, data: bytes, text: str) -> None:
-        self.data, self._text = data, text
+        self.data = data
+        self._text = text
 
     @classmethod
     def of(cls, value: object, text: str = "") -> Portable:
@@ -68,14 +114,18 @@ class Portable:
 
 
 class _Unpickler(pickle.Unpickler):
+    """Refuses a class whose import could run the user's code in gangproof's process."""
+
     def find_class(self, module: str, name: str) -> Any:
         package = module.partition(".")[0]
-        if not (Portable.may_import or any(package in own for own in (sys.modules, sys.stdlib_module_names, PACKAGES))):
+        is_harmless = package in sys.modules or package in sys.stdlib_module_names or package in PACKAGES
+        if not (is_harmless or Portable.may_import):
             raise ImportError(module)
         return super().find_class(module, name)
 
 
 def _restore(data: bytes, text: str) -> object:
+    """Unpickling a `Portable` calls this."""
     with suppress(Exception):
         return _Unpickler(io.BytesIO(data)).load()
     return Portable(data, text)

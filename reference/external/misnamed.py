@@ -1,13 +1,15 @@
-"""Finds a member of a driver that was meant to be one of those which a test reads, but has another name.
+"""Finds a member of a user's driver that was meant to be one of those which a test reads, but has another name.
 
-All of these members are optional, so a test would otherwise go on without it, and compare less than its author thinks:
+A *driver* is a class that adapts a scheduler to a test against a spec. Apart from ``perform``, its members are
+optional. So a test would go on without a misspelt one, and compare less than its author thinks:
 
     class Driver:
         def perform(self, action, *arguments): ...
         def observe(self): ...       # never called: the test asks for `observed`
 
 A driver may also have a helper with such a name. So a member counts only if the proper one is absent, if it has the
-shape of the proper one, and if the rest of the driver's code never uses it.
+shape of the proper one, and if the rest of the driver's code never uses it. A match stops the test as bad input, so a
+wider rule here may refuse drivers that work today.
 """
 
 from __future__ import annotations
@@ -56,7 +58,8 @@ def _proper_name(name: str) -> str | None:
     # A typing error adds or drops at most one letter. `served` and `unserved` are words of their own.
     about_as_long = [proper for proper in _OTHER_NAMES if abs(len(proper) - len(name)) <= 1]
     misspelt = difflib.get_close_matches(name.lower(), about_as_long, cutoff=_LIKENESS)
-    return next(iter(likely or misspelt), None)
+    matches = likely or misspelt
+    return matches[0] if matches else None
 
 
 def _has_shape_of(proper: str, member: object) -> bool:
@@ -72,7 +75,8 @@ def _has_shape_of(proper: str, member: object) -> bool:
 
 def _is_name(item: object) -> bool:
     """An action is a string, and an event is a tuple that begins with one."""
-    return isinstance(item[0] if isinstance(item, tuple) and item else item, str)
+    name = item[0] if isinstance(item, tuple) and item else item
+    return isinstance(name, str)
 
 
 def _is_used(name: str, driver: object) -> bool:

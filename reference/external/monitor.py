@@ -1,11 +1,27 @@
-"""Follows a user's scheduler through a simulation: it keeps the clock, and notices gangs that are never retried."""
+"""Follows a user's scheduler through a simulation: it keeps the clock, and notices gangs that are never retried.
+
+`Monitor` stands between the simulation and the scheduler, and passes every event on. It has three jobs:
+
+1. It records arrivals, starts and ends in the session's `Timeline`, from which the policy and its properties get times.
+2. It gives the policy a cycle at the time for which that has asked with ``context.wake_at``.
+3. It looks for a lost gang, which is a common bug in a scheduler with state:
+
+       t=0    b does not fit beside a, and the policy notes that b has failed
+       t=60   a ends and the cluster is idle, but the policy skips b for ever
+
+   But b may also be too large for the cluster. So we *probe*: a fresh instance of the policy gets the same nodes and
+   waiting gangs. If that starts b, the old one gets some more cycles, in case it is backing off. If b then still waits,
+   that is the finding NEVER_RETRIED.
+
+The events and changes are those of `reference.framework.online`. Times are in milliseconds.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, suppress
-from typing import Final, Protocol, runtime_checkable
+from typing import Final, NamedTuple, Protocol, runtime_checkable
 
 from reference.cluster import Application, Node
 from reference.cluster.features import Feature
@@ -28,6 +44,7 @@ _RETRIES: Final = 12
 _IDLE_WAKEUPS: Final = 100
 """After this many on an idle cluster, the intervals double as those of retries do, and the run can end."""
 _MAX_PROBE_CYCLES: Final = 10_000
+"""Ends the probe of a scheduler that keeps changing something, and never starts a gang."""
 
 
 @runtime_checkable
@@ -42,6 +59,15 @@ class _Wakeable(Protocol):
     def wake(self) -> None: ...
 
 
+class _ProbeInput(NamedTuple):
+    """What a probe depends on. It is repeated only if this changes, because a fresh instance may need a new process."""
+
+    nodes: tuple[Node, ...]
+    waiting: tuple[str, ...]
+    is_final: bool
+    """The probe before a finding is made anew, because the fresh instance's answer may depend on the time."""
+
+
 class Monitor:
     """An ``OnlineScheduler`` around ``inner``. Within ``fresh_session``, the policy is a new instance."""
 
@@ -54,39 +80,52 @@ class Monitor:
         assert session.timeline
         self.name = inner.name
         self.knows: frozenset[Feature] = getattr(inner, "knows", frozenset())
-        self._inner, self._session, self._fresh_session = inner, session, fresh_session
+        self._inner = inner
         self._elastic = inner if isinstance(inner, SupportsElasticGroups) else None
-        self._timeline, self._record = session.timeline, session.timeline.record
+        self._session = session
+        self._fresh_session = fresh_session
+        self._timeline = session.timeline
+
+        # The cluster, as the events and changes so far describe it.
         self._nodes: dict[str, Node] = {}
         self._waiting: dict[str, Application] = {}
         self._bound: dict[str, dict[int, Bound]] = {}
-        self._open: dict[str, set[str]] = {}
+        """The pods, by gang and number."""
+        self._running_groups: dict[str, set[str]] = {}
         """The unfinished task groups of each gang that has started."""
         self._expected: dict[str, tuple[int, tuple[int, ...]]] = {}
-        self._idle_cycles = 0
+        """The arrival and the durations of each gang, to be told to a fresh instance."""
+
+        # The cycles that we add.
         self._timer: int | None = None
-        self._probed: tuple[object, list[str]] = (None, [])
+        self._idle_cycles = 0
+        """How many of them have changed nothing, since the last new node, gang or pod."""
+        self._probe_input: _ProbeInput | None = None
+        self._started_in_probe: list[str] = []
 
     def add_node(self, node: Node, now: int) -> None:
-        self._nodes[node.name], self._idle_cycles = node, 0
-        self._record("add_node", node.name, now)
+        self._nodes[node.name] = node
+        self._idle_cycles = 0
+        self._timeline.record("add_node", node.name, now)
         self._inner.add_node(node, now)
 
     def remove_node(self, node: str, now: int) -> None:
         del self._nodes[node]
-        self._record("remove_node", node, now)
+        self._timeline.record("remove_node", node, now)
         self._inner.remove_node(node, now)
 
     def expect(self, application: str, arrival: int, durations: tuple[int, ...]) -> None:
-        self._timeline.duration_ms[application], self._expected[application] = max(durations), (arrival, durations)
+        self._timeline.duration_ms[application] = max(durations)
+        self._expected[application] = (arrival, durations)
         if isinstance(self._inner, UsesDurations):
             self._inner.expect(application, arrival, durations)
 
     def submit(self, application: Application, now: int) -> None:
         name = application.name
-        self._waiting[name], self._idle_cycles = application, 0
+        self._waiting[name] = application
+        self._idle_cycles = 0
         self._timeline.gangs[name] = application
-        self._record("restart" if name in self._timeline.arrival_ms else "arrive", name, now)
+        self._timeline.record("restart" if name in self._timeline.arrival_ms else "arrive", name, now)
         self._inner.submit(application, now)
 
     def withdraw(self, application: str, now: int) -> None:
@@ -97,83 +136,112 @@ class Monitor:
         self._inner.pod_ended(application, pod, now)
 
     def group_ended(self, application: str, task_group: str, now: int) -> None:
-        left = self._open.get(application, set())
+        left = self._running_groups.get(application, set())
         left.discard(task_group)
         if not left:
             self._forget(application)
-            self._record("finish", application, now)
+            self._timeline.record("finish", application, now)
         if self._elastic:
             self._elastic.group_ended(application, task_group, now)
 
     def next_timer(self) -> int | None:
-        return min((each for each in (self._inner.next_timer(), self._timer) if each is not None), default=None)
+        timers = [timer for timer in (self._inner.next_timer(), self._timer) if timer is not None]
+        return min(timers, default=None)
 
     def cycle(self, now: int) -> Sequence[Change]:
         self._timeline.now_ms = now
-        if is_due := self._timer is not None and self._timer <= now:
+        is_our_timer = self._timer is not None and self._timer <= now
+        if is_our_timer:
             self._timer = None
             if isinstance(self._inner, _Wakeable):
                 self._inner.wake()
         changes = self._inner.cycle(now)
-        if changes:
+        if changes:  # the simulation then calls again, until there are none
             self._follow(changes, now)
-        else:
-            self._idle_cycles += is_due
-            self._timer = self._next_cycle(now)
+            return changes
+        if is_our_timer:
+            self._idle_cycles += 1
+        self._timer = self._next_cycle(now)
         return changes
 
     def _forget(self, gang: str) -> None:
-        for table in (self._waiting, self._bound, self._open):
+        for table in (self._waiting, self._bound, self._running_groups):
             table.pop(gang, None)
 
     def _follow(self, changes: Sequence[Change], now: int) -> None:
-        evicted: dict[str, None] = {}
+        """Apply the changes to our picture of the cluster, and record what they mean for each gang."""
+        gaining_pods = []
+        evicted = []
         for change in changes:
             if isinstance(change, Bound):
                 self._bound.setdefault(change.application, {})[change.pod] = change
                 self._idle_cycles = 0
+                gaining_pods.append(change.application)
             elif isinstance(change, Released):
                 pod = self._bound.get(change.application, {}).pop(change.pod, None)
-                if pod and not pod.placeholder and pod.node in self._nodes:
-                    evicted[change.application] = None
+                if pod and not pod.placeholder and pod.node in self._nodes:  # otherwise it was lost with its node
+                    evicted.append(change.application)
             elif isinstance(change, Closed):
                 self._forget(change.application)
-                self._record("close", change.application, now)
-        for name in evicted:
-            self._record("evict", name, now)
-        for name in dict.fromkeys(each.application for each in changes if isinstance(each, Bound)):
-            counts = Counter(each.task_group for each in self._bound.get(name, {}).values() if not each.placeholder)
-            if name in self._waiting and is_whole(self._waiting[name], counts):
-                self._open[name] = {group.name for group in self._waiting.pop(name).task_groups}
-                self._record("start", name, now)
+                self._timeline.record("close", change.application, now)
+        for name in dict.fromkeys(evicted):
+            self._timeline.record("evict", name, now)
+        for name in dict.fromkeys(gaining_pods):
+            self._start_if_whole(name, now)
+
+    def _start_if_whole(self, name: str, now: int) -> None:
+        pods = self._bound.get(name, {}).values()
+        real_pods = Counter(pod.task_group for pod in pods if not pod.placeholder)
+        if name in self._waiting and is_whole(self._waiting[name], real_pods):
+            gang = self._waiting.pop(name)
+            self._running_groups[name] = {group.name for group in gang.task_groups}
+            self._timeline.record("start", name, now)
+
+    # ---- the cycles that we add
 
     def _next_cycle(self, now: int) -> int | None:
-        """Return when to run the policy again if nothing happens before."""
-        wake = self._session.wake_ms if (self._session.wake_ms or 0) > now else None
-        if self._open or not self._waiting:
+        """Return when to run the policy again if nothing happens before. If we give up, add the findings."""
+        requested = self._session.wake_ms
+        if requested is not None and requested <= now:
+            requested = None
+        if self._running_groups or not self._waiting:  # a gang will end and cause a cycle, or nothing is to be done
             self._idle_cycles = 0
-            return wake
-        if wake is not None and (extra := self._idle_cycles - _IDLE_WAKEUPS) < _RETRIES:
-            return wake if extra < 0 else max(wake, now + (1000 << extra))
-        if any(self._bound.values()) or self._inner.next_timer() is not None or not (gangs := self._probe(now)):
+            return requested
+
+        # Gangs wait on an idle cluster. A policy that keeps asking for cycles must not keep the run alive for ever.
+        if requested is not None:
+            if self._idle_cycles < _IDLE_WAKEUPS:
+                return requested
+            if self._idle_cycles < _IDLE_WAKEUPS + _RETRIES:
+                return max(requested, now + _backoff_ms(self._idle_cycles - _IDLE_WAKEUPS))
+
+        if any(self._bound.values()) or self._inner.next_timer() is not None:  # it is not idle after all
+            return None
+        lost_gangs = self._probe(now)
+        if not lost_gangs:
             return None
         if self._idle_cycles < _RETRIES:
-            return now + (1000 << self._idle_cycles)
-        known = {each.where for each in self._session.findings if each.rule is Check.NEVER_RETRIED}
-        text = "it still waits on the idle cluster, but a fresh instance of the policy starts it"
-        self._session.add(Finding(Check.NEVER_RETRIED, name, text) for name in gangs if name not in known)
+            return now + _backoff_ms(self._idle_cycles)
+        self._report_never_retried(lost_gangs)
         return None
+
+    def _report_never_retried(self, gangs: list[str]) -> None:
+        reported = {finding.where for finding in self._session.findings if finding.rule is Check.NEVER_RETRIED}
+        text = "it still waits on the idle cluster, but a fresh instance of the policy starts it"
+        self._session.add(Finding(Check.NEVER_RETRIED, name, text) for name in gangs if name not in reported)
 
     def _probe(self, now: int) -> list[str]:
         """Return the gangs that a fresh instance starts on the idle cluster."""
-        question = (tuple(self._nodes.values()), tuple(self._waiting), self._idle_cycles >= _RETRIES)
-        if self._probed[0] != question and isinstance(self._inner, _Renewable):
-            self._probed = question, []
+        given = _ProbeInput(tuple(self._nodes.values()), tuple(self._waiting), is_final=self._idle_cycles >= _RETRIES)
+        if given != self._probe_input and isinstance(self._inner, _Renewable):
+            self._probe_input = given
+            self._started_in_probe = []
             with suppress(PolicyError), self._fresh_session():  # a copy that fails counts as starting nothing
-                self._probed = question, self._starts(self._inner.fresh(), now)
-        return self._probed[1]
+                self._started_in_probe = self._first_started_by(self._inner.fresh(), now)
+        return self._started_in_probe
 
-    def _starts(self, scheduler: OnlineScheduler, now: int) -> list[str]:
+    def _first_started_by(self, scheduler: OnlineScheduler, now: int) -> list[str]:
+        """Give a new scheduler the nodes and the waiting gangs, and return the first gangs that it starts."""
         for node in self._nodes.values():
             scheduler.add_node(node, now)
         for gang in self._waiting.values():
@@ -183,10 +251,15 @@ class Monitor:
         counts = {name: Counter[str]() for name in self._waiting}
         for _ in range(_MAX_PROBE_CYCLES):
             changes = scheduler.cycle(now)
-            for each in changes:
-                if isinstance(each, Bound) and not each.placeholder:
-                    counts[each.application][each.task_group] += 1
+            for change in changes:
+                if isinstance(change, Bound) and not change.placeholder:
+                    counts[change.application][change.task_group] += 1
             started = [name for name, gang in self._waiting.items() if is_whole(gang, counts[name])]
             if started or not changes:
                 return started
         return []
+
+
+def _backoff_ms(retries_so_far: int) -> int:
+    """Return 1, 2, 4, ... seconds."""
+    return 1000 << retries_so_far

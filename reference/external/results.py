@@ -1,11 +1,23 @@
-"""Converts what a policy returns to a ``Placement``. Whether that is valid is the validator's decision."""
+"""Converts what a user's scheduling policy returns to a `Placement`.
+
+A policy may answer in three forms:
+
+    {("train", "worker", "node-1"): 2}          counts of pods by gang, task group and node: `from_counts`
+    Placement(...) or ScheduleResult(...)       our own records, which can also evict and move pods
+    {"placements": [{"application": ...}]}      the JSON that a program prints: `from_json`
+
+Only the shape is checked here. A wrong one raises BadOutput, whose message tells the author what was expected. Whether
+the pods fit, and even whether the names exist, is the validator's decision. So nothing here may fail on an unknown
+name.
+"""
 
 from __future__ import annotations
 
+import codecs
 import operator
 import reprlib
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from difflib import get_close_matches
 from typing import Any, Final
@@ -30,6 +42,13 @@ from reference.validate.gangs import whole_gang
 
 _COUNTS: Final = "{(gang, task_group, node): count}"
 _JSON: Final = '{"placements": [{"application": ..., "task_group": ..., "node": ..., "count": ...}]}'
+_LIKENESS: Final = 0.8
+"""From this ratio of `difflib` on, an unknown key is taken for a typing error, as ``eviction`` is."""
+_SHOWN_BYTES: Final = 60
+"""So much of a bad output identifies it, and leaves room for the rest of the message."""
+
+type _Slot = tuple[str, str, str]
+"""The names of a gang, one of its task groups, and a node."""
 
 
 class BadOutput(Exception):
@@ -48,29 +67,32 @@ def to_result(policy: str, cluster: Cluster, returned: object) -> ScheduleResult
     if isinstance(returned, Placement):
         return ScheduleResult(policy, _checked(returned))
     if isinstance(returned, Mapping):
-        counts: Counter[tuple[str, str, str]] = Counter()
+        counts: Counter[_Slot] = Counter()
         for key, count in returned.items():
-            counts[_cell(key)] += _count(key, count)
+            counts[_slot(key)] += _count(key, count)
         return ScheduleResult(policy, from_counts(cluster, counts))
     hint = " (is `return` missing?)" if returned is None else ""
     raise BadOutput(f"returned {reprlib.repr(returned)}, expected {_COUNTS} or a Placement{hint}")
 
 
-def _cell(key: object) -> tuple[str, str, str]:
+def _slot(key: object) -> _Slot:
+    """Each part of a key may be a name, or the object that has the name."""
     if isinstance(key, tuple) and len(key) == 3:
-        gang, group, node = (each.name if isinstance(each, Application | TaskGroup | Node) else each for each in key)
+        gang, group, node = (part.name if isinstance(part, Application | TaskGroup | Node) else part for part in key)
         if isinstance(gang, str) and isinstance(group, str) and isinstance(node, str):
             return gang, group, node
     raise BadOutput(f"returned the key {reprlib.repr(key)}, expected three names: (gang, task_group, node)")
 
 
 def _count(key: object, count: Any) -> int:
+    """Accept any kind of integer, such as NumPy's, but no Boolean and no float."""
     if isinstance(count, bool) or not hasattr(count, "__index__") or operator.index(count) < 0:
         raise BadOutput(f"returned the count {reprlib.repr(count)} for {key!r}, expected an integer of at least 0")
     return operator.index(count)
 
 
 def _checked(placement: Placement) -> Placement:
+    """Return ``placement`` with fields of the declared types. A dataclass does not check those itself."""
     try:
         checked = msgspec.convert(_fields(placement), _Fields, from_attributes=True)
     except (msgspec.ValidationError, TypeError, ValueError) as error:
@@ -87,6 +109,8 @@ def _checked(placement: Placement) -> Placement:
 
 
 class _Fields(msgspec.Struct):
+    """The fields of a `Placement` whose types are checked."""
+
     assignments: tuple[Assignment, ...]
     admitted: tuple[str, ...]
     pending: dict[str, str]
@@ -101,35 +125,54 @@ def _fields(placement: Placement) -> object:
 
 
 def _plain(value: Any) -> object:
+    """Convert what msgspec does not know: a subclass of `str` such as `Reason`, a mapping, or NumPy's integers."""
     if isinstance(value, str):
         return str.__str__(value)
     return dict(value) if isinstance(value, Mapping) else operator.index(value)
 
 
-def from_counts(cluster: Cluster, counts: Mapping[tuple[str, str, str], int]) -> Placement:
-    """Return the placement that admits each gang with a pod in ``counts``."""
-    assignments = tuple(Assignment(*cell, count) for cell, count in sorted(counts.items()) if count)
-    placed, running = {each.application for each in assignments}, {pod.application for pod in cluster.running}
+def from_counts(cluster: Cluster, counts: Mapping[_Slot, int]) -> Placement:
+    """Return the placement that admits each gang with a pod in ``counts``, and has a reason for each other gang."""
+    assignments = tuple(
+        Assignment(gang, group, node, count) for (gang, group, node), count in sorted(counts.items()) if count
+    )
+    placed = {assignment.application for assignment in assignments}
+    running = {pod.application for pod in cluster.running}
     admitted = {
-        app.name: app
-        for app in cluster.applications
-        if app.name in placed or (app.name in running and not any(whole_gang(app, Counter())))
+        gang.name: gang
+        for gang in cluster.applications
+        if gang.name in placed or (gang.name in running and _needs_no_pod(gang))
     }
-    waiting = sorted((app for app in cluster.applications if app.name not in admitted), key=lambda app: app.name)
+    waiting = sorted((gang for gang in cluster.applications if gang.name not in admitted), key=lambda gang: gang.name)
     if not waiting:
         return Placement(assignments, tuple(sorted(admitted)))
-    quotas = Quotas(cluster)
-    requests = {(app.name, group.name): group.pod_resource for app in admitted.values() for group in app.task_groups}
-    for app in admitted.values():
-        quotas.count(app)
-    for each in assignments:
-        if request := requests.get((each.application, each.task_group)):
-            quotas.charge(admitted[each.application].queue, request * each.count)
-    # The minimum of a composite gang is less than the sum of its groups.
-    reasons = {app.name: None if app.composites else quotas.why_not(app) for app in waiting}
+
+    # Counts give no reasons. So blame a queue's limit where that explains the wait, and otherwise the policy.
+    quotas = _quotas_after(cluster, admitted, assignments)
     unplaced = Reason("the policy did not place it")
-    pending = {name: reason or unplaced for name, reason in reasons.items()}
+    pending = {}
+    for gang in waiting:
+        # The minimum of a composite gang is less than the sum of its groups, which `why_not` would charge.
+        by_queue = None if gang.composites else quotas.why_not(gang)
+        pending[gang.name] = by_queue or unplaced
     return Placement(assignments, tuple(sorted(admitted)), pending)
+
+
+def _needs_no_pod(gang: Application) -> bool:
+    """Whether the validator takes the gang to be whole without any new pod."""
+    violations = whole_gang(gang, Counter())
+    return not any(violations)
+
+
+def _quotas_after(cluster: Cluster, admitted: Mapping[str, Application], assignments: Iterable[Assignment]) -> Quotas:
+    quotas = Quotas(cluster)
+    requests = {(gang.name, group.name): group.pod_resource for gang in admitted.values() for group in gang.task_groups}
+    for gang in admitted.values():
+        quotas.count(gang)
+    for assignment in assignments:
+        if request := requests.get((assignment.application, assignment.task_group)):
+            quotas.charge(admitted[assignment.application].queue, request * assignment.count)
+    return quotas
 
 
 class _Pending(msgspec.Struct):
@@ -151,33 +194,43 @@ class _Output(msgspec.Struct):
 
 def from_json(cluster: Cluster, output: bytes) -> Placement:
     """Read the standard output of a program. Raises BadOutput."""
-    if not output.strip():
-        raise BadOutput(f"printed nothing, expected {_JSON}")
-    try:
-        read = msgspec.json.decode(output.removeprefix(b"\xef\xbb\xbf"), type=_Output)
-    except msgspec.ValidationError as error:
-        raise BadOutput(f"printed JSON that is not a placement: {error}; expected {_JSON}") from None
-    except (ValueError, RecursionError, msgspec.DecodeError) as error:
-        start = output[:60].decode(errors="replace")
-        raise BadOutput(f"printed {start!r}: {error}; write logs to standard error") from None
-    for key in msgspec.json.decode(output.removeprefix(b"\xef\xbb\xbf"), type=dict[str, msgspec.Raw]):
-        meant = get_close_matches(key, _Output.__struct_fields__, 1, 0.8)
-        if meant and meant != [key]:  # other keys are allowed, so that the output of `schedule --json` is accepted
-            raise BadOutput(f"printed the unknown key {key!r}; did you mean {meant[0]!r}?")
-    counts: Counter[tuple[str, str, str]] = Counter()
-    for each in read.placements or ():
-        cell = (each.application, each.task_group, each.node)
-        counts[cell] += _count(cell, each.count)
+    answer = _decoded(output)
+    counts: Counter[_Slot] = Counter()
+    for assignment in answer.placements or ():
+        slot = (assignment.application, assignment.task_group, assignment.node)
+        counts[slot] += _count(slot, assignment.count)
     placement = from_counts(cluster, counts)
-    reasons = {each.gang: Reason(each.reason) for each in read.pending or () if each.reason.strip()}
-    if both := sorted(reasons.keys() & set(placement.admitted)):
-        raise BadOutput(f"printed both placements and a pending reason for {both[0]!r}")
+
+    reasons = {pending.gang: Reason(pending.reason) for pending in answer.pending or () if pending.reason.strip()}
+    contradictory = reasons.keys() & set(placement.admitted)
+    if contradictory:
+        raise BadOutput(f"printed both placements and a pending reason for {min(contradictory)!r}")
     return replace(
         placement,
         pending=dict(sorted({**placement.pending, **reasons}.items())),
-        evictions=tuple(read.evictions or ()),
-        moves=tuple(read.moves or ()),
-        partial=tuple(read.partial or ()),
-        flavors=tuple(read.flavors or ()),
-        released=tuple(read.released or ()),
+        evictions=tuple(answer.evictions or ()),
+        moves=tuple(answer.moves or ()),
+        partial=tuple(answer.partial or ()),
+        flavors=tuple(answer.flavors or ()),
+        released=tuple(answer.released or ()),
     )
+
+
+def _decoded(output: bytes) -> _Output:
+    if not output.strip():
+        raise BadOutput(f"printed nothing, expected {_JSON}")
+    document = output.removeprefix(codecs.BOM_UTF8)
+    try:
+        answer = msgspec.json.decode(document, type=_Output)
+    except msgspec.ValidationError as error:
+        raise BadOutput(f"printed JSON that is not a placement: {error}; expected {_JSON}") from None
+    except (ValueError, RecursionError, msgspec.DecodeError) as error:
+        start = output[:_SHOWN_BYTES].decode(errors="replace")
+        raise BadOutput(f"printed {start!r}: {error}; write logs to standard error") from None
+
+    # Other keys are allowed, so that the output of `schedule --json` is accepted. But a misspelt one would be lost.
+    for key in msgspec.json.decode(document, type=dict[str, msgspec.Raw]):
+        meant = get_close_matches(key, _Output.__struct_fields__, n=1, cutoff=_LIKENESS)
+        if meant and meant != [key]:
+            raise BadOutput(f"printed the unknown key {key!r}; did you mean {meant[0]!r}?")
+    return answer

@@ -1,4 +1,18 @@
-"""Gives a user's policy a new instance, a clock and the checks of a history, for the length of one simulation."""
+"""Sets a user's scheduling policy up for one simulation, and checks the whole run afterwards.
+
+A bundled policy has no state, but a user's may remember earlier cycles, ask for the time, and have properties about the
+whole history. So a simulation of any policy is wrapped like this:
+
+    with monitored(scheduler, options, cluster) as run:
+        simulate(run.scheduler, ...)
+    run.findings     # such as a gang that was never retried, or a property that has failed
+
+Within the block, a `PolicySession` holds one instance of the policy, and a `Monitor` around the scheduler keeps its
+clock. The user's code itself, a function, a class or a program, is the *target* of the policy's `Guard`.
+
+A policy in a file begins each simulation with the global variables that it had just after the import. One that was
+passed as an object is used as it is, so that its caller can look at it afterwards.
+"""
 
 from __future__ import annotations
 
@@ -26,16 +40,20 @@ def fresh_targets(guard: Guard) -> Callable[[], Target]:
     """Return a function that makes independent copies: of a file just after its import, or of an object as it is."""
     if isinstance(guard.target, HostedObject | LocalObject):
         return guard.target.fresh
-    return functools.partial(copy_with_state, copy_with_state(guard.target))
+    unused = copy_with_state(guard.target)  # now, before a run changes the original
+    return functools.partial(copy_with_state, unused)
 
 
 @dataclass
 class Monitored:
-    """The ``scheduler`` to simulate. ``findings`` are complete when the run has ended."""
+    """What `monitored` yields."""
 
     scheduler: OnlineScheduler
+    """The one to simulate."""
     session: PolicySession | None = None
+    """None for a bundled policy."""
     findings: tuple[Finding, ...] = ()
+    """Empty until the block has ended, because a property of the history needs the whole run."""
 
 
 @contextmanager
@@ -49,29 +67,40 @@ def monitored(
 ) -> Iterator[Monitored]:
     """Simulate within the block. The scheduler of a bundled policy is left as it is.
 
-    ``target`` is the copy of the policy to run, and ``fresh`` returns others.
+    A caller that manages copies of the policy itself gives the ``target`` to run, and a function for ``fresh`` ones.
     """
     policy = scheduler.name.policy if isinstance(scheduler.name, PolicyName) else None
-    if policy is None or not isinstance(guard := policy.schedule, Guard):
+    guard = None if policy is None else policy.schedule
+    if policy is None or not isinstance(guard, Guard):
         yield Monitored(scheduler)
         return
-    settings, new = guard.settings(options or {}), fresh or fresh_targets(guard)
+
+    settings = guard.settings(options or {})
+    make_copy = fresh or fresh_targets(guard)
+    target = target or (make_copy() if _needs_a_copy(guard.target) else guard.target)
+    needs_history = any(user_property.is_of_history for user_property in settings.properties)
     timeline = Timeline()
-    is_used = (
-        guard.target.file.is_used if isinstance(guard.target, HostedObject) else isinstance(guard.target, LocalObject)
+    session = PolicySession(
+        guard.target, PolicyInstance(guard.name, target), timeline, decisions=[] if needs_history else None
     )
-    instance = PolicyInstance(guard.name, target or (new() if is_used else guard.target))
-    keeps_decisions = any(each.arity == 1 for each in settings.properties)
-    session = PolicySession(guard.target, instance, timeline, [] if keeps_decisions else None)
 
     def fresh_session() -> AbstractContextManager[object]:
-        return PolicySession(guard.target, PolicyInstance(guard.name, new()), timeline).active()
+        """The monitor uses this to ask whether an unused policy would start a gang that still waits."""
+        return PolicySession(guard.target, PolicyInstance(guard.name, make_copy()), timeline).active()
 
     run = Monitored(Monitor(scheduler, session, fresh_session), session)
     with session.active():
         yield run
+
     if session.decisions is not None:
-        whole = replace(cluster, applications=tuple(timeline.gangs.values()))
-        history = History(whole, tuple(timeline.events), tuple(session.decisions))
+        with_all_gangs = replace(cluster, applications=tuple(timeline.gangs.values()))
+        history = History(with_all_gangs, tuple(timeline.events), tuple(session.decisions))
         session.findings += check_history(settings.properties, history)
-    run.findings = accepting(session.findings, settings.accepts | policy.accepted)
+    run.findings = accepting(session.findings, settings.accepts | policy.accepted)  # marks those that are intended
+
+
+def _needs_a_copy(target: Target) -> bool:
+    """Whether the target is in a file whose global variables may have changed since the import."""
+    if isinstance(target, HostedObject):
+        return target.file.is_used
+    return isinstance(target, LocalObject)  # the user's program may have changed them too

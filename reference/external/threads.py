@@ -11,6 +11,10 @@ allow, so its test would pass. A `ThreadWatch` keeps the exception for the calle
 
 An exception that the scheduler reads is no crash. That of a task or a future is therefore known to be one only when
 the task or the future is freed. `futures` follows them until then.
+
+Python's hooks are for the whole process, so the hard part is to tell whose crash it is. A thread is the scheduler's
+unless it is *innocent*, because it ran before the test. A task is the scheduler's if it was created within `owning`, in
+whichever thread it runs. A crash that we claim wrongly accuses the scheduler, so in doubt we leave it to Python.
 """
 
 from __future__ import annotations
@@ -28,6 +32,7 @@ from typing import Any, Final
 from reference.external.futures import Futures, from_the_target, is_crash
 
 _LOGGERS: Final = (logging.getLogger("asyncio"), logging.getLogger("concurrent.futures"))
+"""These libraries have no hook for a crash, but they log it. So a filter on their loggers notices it."""
 _UNHANDLED: Final = re.compile(r"\w+ exception was never retrieved|exception (in|calling) callback|unhandled exception")
 """How their reports of a crash begin. Others, such as that of a lost connection, need not be the scheduler's fault."""
 _OWNER: Final[contextvars.ContextVar[ThreadWatch]] = contextvars.ContextVar("owner")
@@ -42,10 +47,10 @@ class ThreadWatch:
         self._errors: list[BaseException] = []
         self._is_open = True
         self._earlier_hook: Final = threading.excepthook
-        threading.excepthook = self._note_crash
+        threading.excepthook = self._on_thread_crash
         for logger in _LOGGERS:
-            logger.filters.insert(0, self._note_report)  # as with the hook, the latest watch is asked first
-        self.futures: Final = Futures(self._is_watched_call, self._note_error)
+            logger.filters.insert(0, self._filter_log_record)  # as with the hook, the latest watch is asked first
+        self.futures: Final = Futures(self._is_watched_call, self._keep_error)
 
     @contextmanager
     def owning(self) -> Iterator[None]:
@@ -55,7 +60,8 @@ class ThreadWatch:
 
     def raise_if_crashed(self) -> None:
         """Raise the first exception since the last call."""
-        errors, self._errors = self._errors, []
+        errors = self._errors
+        self._errors = []
         if errors:
             raise errors[0]
 
@@ -63,12 +69,14 @@ class ThreadWatch:
         """Leave further exceptions to the earlier hook, and to the log."""
         self._is_open = False
         self.futures.close()
-        if threading.excepthook == self._note_crash:  # otherwise a later hook still passes exceptions on to this one
+        if (
+            threading.excepthook == self._on_thread_crash
+        ):  # otherwise a later hook still passes exceptions on to this one
             threading.excepthook = self._earlier_hook
         for logger in _LOGGERS:
-            logger.removeFilter(self._note_report)
+            logger.removeFilter(self._filter_log_record)
 
-    def _note_error(self, error: BaseException) -> None:
+    def _keep_error(self, error: BaseException) -> None:
         self._errors.append(from_the_target(error))
 
     def _is_watched_call(self) -> bool:
@@ -77,22 +85,23 @@ class ThreadWatch:
             return owner is self
         return threading.current_thread() not in self._innocent
 
-    def _note_crash(self, crash: threading.ExceptHookArgs) -> None:
+    def _on_thread_crash(self, crash: threading.ExceptHookArgs) -> None:
         error = crash.exc_value
         is_watched = self._is_open and crash.thread not in self._innocent
         if is_watched and error is not None and not isinstance(error, SystemExit):  # `sys.exit` ends a thread quietly
-            self._note_error(error.with_traceback(crash.exc_traceback))
+            self._keep_error(error.with_traceback(crash.exc_traceback))
         else:
             self._earlier_hook(crash)
 
-    def _note_report(self, record: logging.LogRecord) -> bool:
+    def _filter_log_record(self, record: logging.LogRecord) -> bool:
         """Keep the exception of a crash. Return whether the record is to be logged instead."""
         error = record.exc_info[1] if record.exc_info else None
         if error is None or not is_crash(error):
             return True
-        if not (_UNHANDLED.match(str(record.msg).lower()) and self._is_responsible()):
+        is_unhandled = _UNHANDLED.match(str(record.msg).lower())
+        if not is_unhandled or not self._is_responsible():
             return True
-        self._note_error(error)
+        self._keep_error(error)
         return False
 
     def _is_responsible(self) -> bool:
@@ -103,6 +112,7 @@ class ThreadWatch:
         if report is None:  # concurrent.futures reports at once
             return is_watched_call
         loop, source = report
+        # Without an owner to go by, a loop that has stopped means that this is the garbage of an earlier test.
         if not hasattr(source, "get_context"):  # a plain future
             return is_watched_call and bool(loop.is_running())
         if owner := source.get_context().get(_OWNER):

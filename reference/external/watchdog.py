@@ -1,7 +1,16 @@
-"""Ends users' programs when gangproof has ended, even by SIGKILL.
+"""Ends the programs that gangproof has started for a user, such as a scheduler, even if gangproof is killed by SIGKILL.
 
-Each program has a session of its own, so no signal for gangproof reaches it. One watchdog process learns of the
-sessions through a socket, which closes when gangproof ends. It runs this file as a script.
+Each program has a POSIX session of its own, so that we can kill it with all its children. But then no signal for
+gangproof reaches it, and a killed gangproof cannot clean up. So one more process, the *watchdog*, does that:
+
+    WATCHDOG.start()        # runs this file as a script, with a socket as its standard input
+    WATCHDOG.watch(4711)    # sends the line "4711"
+    WATCHDOG.forget(4711)   # sends the line "-4711"
+
+The socket closes when gangproof ends, in whatever way. The watchdog then kills the programs that it still knows, and
+exits. A program is known by its process id, which is also the id of its session, whose *leader* it is.
+
+Because this file is run as a script, it must import nothing of gangproof.
 """
 
 from __future__ import annotations
@@ -20,13 +29,13 @@ import psutil
 
 
 def kill_session(session: int) -> None:
-    """Kill every process group of a session, and that of its leader last."""
+    """Kill every process group of a session. That of its leader comes last, because the caller may be in it."""
     groups = set()
-    for each in filter(None, psutil.pids()):
-        with suppress(OSError):
-            if os.getsid(each) == session:
-                groups.add(os.getpgid(each))
-    for group in sorted(groups, key=lambda each: each == session):
+    for pid in psutil.pids():
+        with suppress(OSError):  # it has ended meanwhile
+            if pid != 0 and os.getsid(pid) == session:  # 0 would mean this process
+                groups.add(os.getpgid(pid))
+    for group in sorted(groups, key=lambda group: group == session):
         with suppress(OSError):
             os.killpg(group, signal.SIGKILL)
 
@@ -57,15 +66,20 @@ class Watchdog:
     def start(self) -> None:
         """Start it unless it runs. Raises OSError."""
         with self._lock:
-            if self._lifeline is None:
-                ours, theirs = socket.socketpair()
-                with theirs:
-                    command = [sys.executable, "-P", __file__]
-                    null = subprocess.DEVNULL
-                    subprocess.run(
-                        command, stdin=theirs.fileno(), stdout=null, stderr=null, start_new_session=True, check=False
-                    )
-                self._lifeline = ours
+            if self._lifeline is not None:
+                return
+            ours, theirs = socket.socketpair()
+            with theirs:
+                # This returns at once, because the script forks and leaves the work to its child.
+                subprocess.run(
+                    [sys.executable, "-P", __file__],  # -P: the modules beside this one must not hide Python's
+                    stdin=theirs.fileno(),
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                    start_new_session=True,  # so that Ctrl-C does not end it
+                    check=False,
+                )
+            self._lifeline = ours
 
     def watch(self, leader: int) -> None:
         """Have a program killed when this process ends."""
@@ -77,18 +91,20 @@ class Watchdog:
 
     def _send(self, number: int) -> None:
         if self._lifeline is not None:
-            with suppress(OSError):
-                self._lifeline.send(b"%d\n" % number, getattr(socket, "MSG_NOSIGNAL", 0))
+            no_sigpipe = getattr(socket, "MSG_NOSIGNAL", 0)
+            with suppress(OSError):  # a watchdog that has died is no reason to stop the work
+                self._lifeline.send(b"%d\n" % number, no_sigpipe)
 
     def leave(self) -> None:
         """Close the socket, which a fork must not keep open for its parent."""
-        self._lock = threading.Lock()
+        self._lock = threading.Lock()  # another thread may have held the old one during the fork
         if self._lifeline is not None:
             self._lifeline.close()
             self._lifeline = None
 
 
 def _main() -> None:
+    """The watchdog itself."""
     if os.fork():  # so that gangproof has no child to wait for
         return
     leaders: set[int] = set()
@@ -106,6 +122,6 @@ WATCHDOG: Final = Watchdog()
 
 if __name__ == "__main__":
     _main()
-elif hasattr(os, "register_at_fork"):
+elif hasattr(os, "register_at_fork"):  # not on Windows
     os.register_at_fork(after_in_child=WATCHDOG.leave)
     atexit.register(WATCHDOG.leave)

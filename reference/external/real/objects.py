@@ -1,4 +1,14 @@
-"""Nodes and pods as the Kubernetes API has them."""
+"""Writes gangproof's nodes and pods as objects of the Kubernetes API, so that a real scheduler can place them.
+
+The examples real-kubernetes and real-volcano compare our model of a scheduler with its real Go code. That code reads
+JSON as an API server would send it:
+
+    pod("p", {"vcore": 500, "nvidia.com/gpu": 1000})
+    {"kind": "Pod", "spec": {"containers": [{"resources": {"requests": {"cpu": "500m", "nvidia.com/gpu": "1000"}}}]}}
+
+Only what affects placement is written: requests, taints, selectors, node affinity and default spreading. A rule that is
+left out here is silently lost, so `policies.in_batches` refuses clusters that have other rules.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +22,15 @@ from reference.cluster.spreading import SelectorIndex
 type Object = dict[str, Any]
 
 _UNLIMITED_PODS: Final = 1_000_000
-"""A real node always limits its pods."""
+"""A real node always limits its pods. This stands in where ours has no limit."""
 _REPLICA_SET: Final = {"apiVersion": "apps/v1", "kind": "ReplicaSet"}
 
 
 def quantities(resources: Mapping[str, int]) -> dict[str, str]:
-    """Return a ResourceList. kube-scheduler rounds devices up, so each thousandth of one becomes a whole unit."""
+    """Return a ResourceList. Our amounts of CPU, called ``vcore``, and of devices are in thousandths.
+
+    kube-scheduler rounds devices up. So each thousandth of one becomes a whole unit, on nodes and in pods alike.
+    """
     listed = {}
     for name, amount in resources.items():
         if name == "vcore":
@@ -63,23 +76,34 @@ def pod(
 
 
 def occupants(cluster: Cluster) -> list[Object]:
-    """Return pods that use what other schedulers occupy. The first on each node has the whole request."""
-    return [
-        pod(f"foreign-{host.name}-{number}", {} if number else host.occupied, node=host.name)
-        for host in cluster.nodes
-        if host.occupied
-        for number in range(max(host.occupied.amount("pods"), 1))
-    ]
+    """Return pods that use what other schedulers occupy, because the API has no such field in a node.
+
+    The first pod on each node has the whole request. The others only count towards the node's limit on pods.
+    """
+    pods = []
+    for host in cluster.nodes:
+        if host.occupied:
+            for number in range(max(host.occupied.amount("pods"), 1)):
+                request: Mapping[str, int] = host.occupied if number == 0 else {}
+                pods.append(pod(f"foreign-{host.name}-{number}", request, node=host.name))
+    return pods
 
 
 class Peers:
-    """Passes on default spreading. Each selector of a waiting pod becomes a ReplicaSet that selects the same pods."""
+    """Makes kube-scheduler spread the same pods as our model does.
+
+    By default, it spreads a pod away from those that its owner's selector matches, its *peers*. Our pods have only that
+    selector. So each selector of a waiting pod becomes a ReplicaSet, such as ``peers-0``, which selects a label of the
+    same name. Each pod gets that label if the original selector matches it.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
-        selectors = (group.neighbours.default_spread for gang in cluster.applications for group in gang.task_groups)
-        unique = dict.fromkeys(filter(None, selectors))
-        self._names = {selector: f"peers-{number}" for number, selector in enumerate(unique)}
-        self._index = SelectorIndex(unique)
+        groups = (group for gang in cluster.applications for group in gang.task_groups)
+        selectors = dict.fromkeys(
+            group.neighbours.default_spread for group in groups if group.neighbours.default_spread
+        )
+        self._names = {selector: f"peers-{number}" for number, selector in enumerate(selectors)}
+        self._index = SelectorIndex(selectors)
 
     def replica_sets(self) -> list[Object]:
         """Return the owners that `marked` refers to."""
@@ -89,14 +113,16 @@ class Peers:
         ]
 
     def marked(self, pod: Object, rules: InterPodConstraints) -> Object:
-        """Return a pod with a label for each selector that counts it, and with the owner that spreads it."""
-        own: Object = {"labels": {self._names[selector]: "" for selector in self._index.matching(rules.label_map)}}
+        """Return a copy of ``pod`` with a label for each selector that matches it, and with its owner."""
+        matching = self._index.matching(rules.label_map)
+        added: Object = {"labels": {self._names[selector]: "" for selector in matching}}
         if owner := self._names.get(rules.default_spread):
-            own["ownerReferences"] = [{**_REPLICA_SET, "name": owner, "uid": owner, "controller": True}]
-        return pod | {"metadata": pod["metadata"] | own}
+            added["ownerReferences"] = [{**_REPLICA_SET, "name": owner, "uid": owner, "controller": True}]
+        return pod | {"metadata": pod["metadata"] | added}
 
 
 def _node_rules(constraints: Constraints) -> Object:
+    """Return the fields of a PodSpec that say on which nodes the pod may run, or prefers to."""
     tolerations = [
         {
             "key": toleration.key,
@@ -112,7 +138,9 @@ def _node_rules(constraints: Constraints) -> Object:
         affinity["requiredDuringSchedulingIgnoredDuringExecution"] = {"nodeSelectorTerms": terms}
     if preferred := [{"weight": weight, "preference": _term(term)} for weight, term in constraints.preferred_terms]:
         affinity["preferredDuringSchedulingIgnoredDuringExecution"] = preferred
-    return rules | {"affinity": {"nodeAffinity": affinity}} if affinity else rules
+    if affinity:
+        rules["affinity"] = {"nodeAffinity": affinity}
+    return rules
 
 
 def _term(requirements: tuple[Requirement, ...]) -> Object:

@@ -192,8 +192,8 @@ time.sleep(60)
 """
 CALLER = """
 import sys
-from reference.external.program import Process, Program
-process = Process(Program.parse(sys.argv[1]), {})
+from reference.external.program import Program, ProgramProcess
+process = ProgramProcess(Program.parse(sys.argv[1]), {})
 sys.stdin.readline()
 process.close()
 """
