@@ -39,10 +39,20 @@ class UnfollowedRun:
 class RunComparison:
     """Compares the runs of two complete searches. Its methods raise OutOfBudget.
 
-    Steps match by action, parameters and effect; in a refinement, by effect alone.
+    Steps match by action, parameters and effect; in a refinement, by effect alone. ``called`` has the words for the
+    two specs in a `Parting`.
     """
 
-    def __init__(self, old: Exploration, new: Exploration, observed: Observer, check: CheckLimits) -> None:
+    def __init__(
+        self,
+        old: Exploration,
+        new: Exploration,
+        observed: Observer,
+        check: CheckLimits,
+        *,
+        called: tuple[str, str] = ("old spec", "new spec"),
+    ) -> None:
+        self._called: Final = dict(zip(("old", "new"), called, strict=True))
         self._explored: Final = old, new
         self._observed: Final = observed
         self._check: Final = check
@@ -65,8 +75,8 @@ class RunComparison:
         if self._observed.is_refinement:
             why: Parting | None = Parting(len(trace), self._why_no_refinement(found))
         else:
-            why = parting(trace, sides[1].semantics, follower)
-        why = why or Parting(len(trace), f"In the {follower} spec, the last step has another effect")
+            why = parting(trace, sides[1].semantics, self._called[follower])
+        why = why or Parting(len(trace), f"In the {self._called[follower]}, the last step has another effect")
         return Inclusion(leader, Outcome.VIOLATED, trace, str(why), why)
 
     def _why_no_refinement(self, found: UnfollowedRun) -> str:

@@ -12,8 +12,8 @@ from model.semantics import Fault, Instance, Semantics, State
 _MAX_CALLS = 3
 
 
-def parting(trace: Trace, other: Semantics, side: str) -> Parting | None:
-    """Return where ``other``, the "old" or "new" ``side``, parts from ``trace``. None if it does all the same.
+def parting(trace: Trace, other: Semantics, called: str) -> Parting | None:
+    """Return where ``other``, which is ``called`` "new spec" or the like, parts from ``trace``. None if it does not.
 
     It also parts at the end of a run that stays where it is, if it could go on.
     """
@@ -22,16 +22,16 @@ def parting(trace: Trace, other: Semantics, side: str) -> Parting | None:
     if not states:
         nearest = min((_differences(other, state, trace.initial) for state in starts), key=len)
         values = ", ".join(f"{cell} = {wanted}" for cell, _, wanted in nearest)
-        return Parting(0, f"The {side} spec does not start with {values}")
+        return Parting(0, f"The {called} does not start with {values}")
     by_action = defaultdict(list)
     for instance in other.instances:
         by_action[instance.action.name].append(instance)
     for number, step in enumerate(trace.steps, 1):
         if step.action not in by_action:
-            return Parting(number, f"The {side} spec has no action {step.action}")
+            return Parting(number, f"The {called} has no action {step.action}")
         same = [instance for instance in by_action[step.action] if _is_call_of(other, instance, step)]
         if not same:
-            return Parting(number, f"In the {side} spec, {step.action} does not take these arguments")
+            return Parting(number, f"In the {called}, {step.action} does not take these arguments")
         results = [other.fire(call, state) for state in states for call in same if other.is_enabled(call, state)]
         if step.fault is not None and any(isinstance(result, Fault) for result in results):
             return None
@@ -40,11 +40,11 @@ def parting(trace: Trace, other: Semantics, side: str) -> Parting | None:
         if not agreeing:
             place = "the last step" if number == len(trace) else f"step {number}"
             if not results:
-                return _blocked(other, side, states[0], same[0], number)
-            return Parting(number, f"In the {side} spec, {place} {_other_effect(other, results, step)}")
+                return _blocked(other, called, states[0], same[0], number)
+            return Parting(number, f"In the {called}, {place} {_other_effect(other, results, step)}")
         states = list(dict.fromkeys(agreeing))
     if trace.violated == "deadlock_free" or trace.loop_start == len(trace):
-        return _going_on(other, states[0], len(trace), side)
+        return _going_on(other, states[0], len(trace), called)
     return None
 
 
@@ -62,10 +62,10 @@ def _is_call_of(other: Semantics, instance: Instance, step: Step) -> bool:
     return [value for _, value in other.arguments(instance)[:count]] == [value for _, value in step.arguments[:count]]
 
 
-def _blocked(other: Semantics, side: str, state: State, instance: Instance, step: int) -> Parting:
+def _blocked(other: Semantics, called: str, state: State, instance: Instance, step: int) -> Parting:
     arguments = [value for _, value in other.arguments(instance)[: len(instance.action.parameters)]]
     why_not = Run.from_state(other.machine, state, base=other.machine).why_not(instance.action.name, *arguments)
-    return Parting(step, f"In the {side} spec, at step {step}, {why_not.headline}", why_not.summary)
+    return Parting(step, f"In the {called}, at step {step}, {why_not.headline}", why_not.summary)
 
 
 def _other_effect(other: Semantics, results: list[State | Fault], step: Step) -> str:
@@ -78,9 +78,9 @@ def _other_effect(other: Semantics, results: list[State | Fault], step: Step) ->
     return "gives " + ", ".join(f"{cell} = {value} instead of {wanted}" for cell, value, wanted in nearest)
 
 
-def _going_on(other: Semantics, state: State, last: int, side: str) -> Parting | None:
+def _going_on(other: Semantics, state: State, last: int, called: str) -> Parting | None:
     calls = [other.call(instance) for instance in other.instances if other.is_enabled(instance, state)]
     if not calls:
         return None
     listed = " or ".join(calls[:_MAX_CALLS]) + (", among others" if len(calls) > _MAX_CALLS else "")
-    return Parting(last, f"After these steps, the {side} spec can go on with {listed}")
+    return Parting(last, f"After these steps, the {called} can go on with {listed}")

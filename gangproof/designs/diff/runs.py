@@ -104,7 +104,7 @@ def healing(part: Difference, name: str, trace: Trace) -> Parting | None:
     failures = part[name].failures
     if failures is not None and failures.removed is not None:
         return failures.removed.parting
-    return parting(trace, Semantics(part.machines[1]), "new") if part.refines is None else None
+    return parting(trace, Semantics(part.machines[1]), "new spec") if part.refines is None else None
 
 
 def _parting_lines(found: Parting, *, with_facts: bool = True) -> Lines:

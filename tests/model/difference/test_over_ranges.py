@@ -16,9 +16,9 @@ from model.difference.facts import Fact, FactKind
 from model.difference.over_ranges import symbolic
 from model.difference.property_change import Trend
 from model.language import SpecError, choose, require
-from model.parameters.budget import Budget
+from model.parameters.budget import WorkBudget
 from model.parameters.ranges import census
-from model.parameters.ranges.opening import open_box
+from model.parameters.ranges.symbolic_build import open_box
 from model.results.doubts import hidden_deadlocks
 from model.semantics import Semantics
 from tests.helpers.model.range_specs import BOX, Job, recipes, spec_of
@@ -211,7 +211,7 @@ def test_what_the_diagrams_prove_no_worse_is_no_worse_in_a_plain_diff(examples):
     @given(recipes, recipes, st.sets(st.sampled_from(EDITED), min_size=1, max_size=2), st.sampled_from([None, "guard"]))
     def agree(recipe, other, edited, extra):
         changed = recipe | {key: other[key] for key in edited}
-        old, new, budget = declared(recipe), declared(changed, extra), Budget(Deadline(None))
+        old, new, budget = declared(recipe), declared(changed, extra), WorkBudget(Deadline(None))
         programs = [open_box(spec, BOX, budget).programs for spec in (old, new)]
         assume(all(programs))
         chart = symbolic.chart_of(BOX, *programs, budget)
