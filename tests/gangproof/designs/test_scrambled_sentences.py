@@ -63,8 +63,8 @@ def mistaken(limit: int = 2):
 
     return m
 '''
-KEPT = ["model.language.python.redirection"]
-"""The constants of this module look like sentences, but are Python that it compiles."""
+KEPT = ["model.language.python.redirection", "model.language.printing", "model.prove.any_size.certificate.notation"]
+"""The constants of these modules look like sentences, but are generated Python or the text of a digest."""
 
 OWN = [
     "check counters.py:counter limit=1",
@@ -84,12 +84,18 @@ BUNDLED = [
     "check ray",
     "check kueue",
     "check predicate_cache",
+    "check composite",
+    "check coscheduling",
+    "check autoscaled_gang",
+    "check gang size=1..3 quota=1..3",
     "check reservation --scopes",
     "check gang --draws 10",
     "prove gang",
-    "prove gang --any",
+    "prove gang --any --certificate gang.smt2",
+    "verify-certificate gang.smt2",
     "diff gang gang",
     "mutants gang",
+    "sweep gang apps=1..2 --workers 1",
 ]
 
 
