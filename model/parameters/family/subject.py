@@ -1,4 +1,4 @@
-"""What an `Opening` starts from: a spec's function, and the parameters for whose every value it is to be read.
+"""What `SymbolicEvaluation` starts from: a spec's function, and the parameters that are to be left open.
 
 Those parameters are *open*. The function gets a *stand-in* for each: an object that records what the function does with
 it, and *carries* one ordinary value. A *size* is a parameter that sets the number of elements of a sort, such as
