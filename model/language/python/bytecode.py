@@ -1,4 +1,4 @@
-"""The instructions of a function, in a vocabulary that is smaller than CPython 3.14's.
+"""The instructions of a function, in a vocabulary that is smaller than that of CPython 3.14 and 3.15.
 
 The only other modules that depend on the version are stack.py and variations/outside/operations.py.
 
@@ -13,6 +13,7 @@ import dis
 import functools
 import itertools
 import re
+import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from types import CodeType, FrameType
@@ -34,6 +35,7 @@ _SYNONYMS = {
     "EXIT": "RETURN_VALUE|RAISE_VARARGS",
 }
 _END_FOR = dis.opmap["END_FOR"]
+_COMMON_CONSTANTS = dis._common_constants  # type: ignore[attr-defined]
 SUBSCRIPT = 26  # the argument of BINARY_OP for x[i]
 _SET_TYPE_PARAMETERS = 4  # the argument of CALL_INTRINSIC_2 that gives a function its [T]
 
@@ -104,6 +106,17 @@ def handler(code: CodeType, index: int) -> int | None:
         if entry.start <= offsets[index] < entry.end:
             return bisect.bisect_left(offsets, entry.target)
     return None
+
+
+def begins_loop(frame: FrameType) -> bool:
+    """Return whether ``frame`` is getting the iterator of a ``for`` statement, a comprehension or a generator."""
+    found, i = executing(frame)
+    if found[i].opname != "CALL":
+        return found[i].opname == "GET_ITER"
+    # Python 3.15 does that while it calls the generator's code, which has no frame yet.
+    same_source = (earlier.argval for earlier in found[:i] if earlier.positions == found[i].positions)
+    is_generator = any(isinstance(code, CodeType) and code.co_name == "<genexpr>" for code in same_source)
+    return is_generator and found[i].argval == 0
 
 
 def in_comprehension(frame: FrameType) -> bool:
@@ -187,11 +200,15 @@ def _describe(opcode: int, argument: int) -> tuple[str, str, Any, int]:
         return name, "pair", divmod(argument, 16), effect
     if opcode in dis.hasname:
         has_flag = opname in ("LOAD_GLOBAL", "LOAD_ATTR")
-        return name, "name", argument >> (2 if opname == "LOAD_SUPER_ATTR" else has_flag), effect
+        has_two = opname == "LOAD_SUPER_ATTR" or (opname == "IMPORT_NAME" and sys.version_info >= (3, 15))  # lazy
+        return name, "name", argument >> (2 if has_two else has_flag), effect
     if opcode in dis.haslocal or opcode in dis.hasfree:
         return name, "local", argument, effect
     if opcode in dis.hasconst:
         return name, "const", argument, effect
+    # Since Python 3.15, None, True and False are among these.
+    if opname == "LOAD_COMMON_CONSTANT" and not callable(constant := _COMMON_CONSTANTS[argument]):
+        return "LOAD_CONST", "", constant, effect
     if opname == "COMPARE_OP":
         return name, "", dis.cmp_op[argument >> 5], effect
     is_subscript = opname == "BINARY_OP" and argument == SUBSCRIPT
@@ -255,6 +272,11 @@ def _mark_comprehensions(found: list[Instruction]) -> None:
 def makes_generic_function(code: CodeType) -> bool:
     """Return whether ``code`` is the hidden function around a ``def f[T]``. The last code that it holds is ``f``'s."""
     return any((each.opname, each.argval) == ("CALL_INTRINSIC_2", _SET_TYPE_PARAMETERS) for each in instructions(code))
+
+
+def has_local(code: CodeType, name: str) -> bool:
+    """Return whether ``name`` is a variable of ``code``, or one that it captures."""
+    return name in (*code.co_varnames, *code.co_cellvars, *code.co_freevars)
 
 
 def is_module_code(code: CodeType) -> bool:

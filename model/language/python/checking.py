@@ -30,7 +30,7 @@ def begins_checking_loop(frame: FrameType) -> bool:
     """Return whether ``frame`` is about to run a loop or a comprehension that only checks its items."""
     instructions, index = bytecode.executing(frame)
     source = source_of(frame.f_code)
-    if source is None or instructions[index].opname != "GET_ITER":
+    if source is None or not bytecode.begins_loop(frame):
         return False
     loop = _loop_at(source, instructions[index].positions)
     if loop is None or not _has_plain_names(loop if isinstance(loop, ast.For) else source.parents[loop], frame):

@@ -1,4 +1,4 @@
-"""Reads the operands of the instruction that a traced frame is about to run, in CPython 3.14.
+"""Reads the operands of the instruction that a traced frame is about to run, in CPython 3.14 and 3.15.
 
 Python has no interface for this, and the source does not tell what ``options.gate`` evaluates to. A frame's memory is
 a header, the variables, and then the stack. The height of the stack at each instruction follows from the code::
@@ -45,7 +45,7 @@ class Step:
 
 def can_read_stacks() -> bool:
     """Return whether this interpreter's frames have the layout that `operands` relies on."""
-    return sys.implementation.name == "cpython" and sys.version_info[:2] == (3, 14)
+    return sys.implementation.name == "cpython" and sys.version_info[:2] in ((3, 14), (3, 15))
 
 
 def call_traced[T](function: Callable[[], T], tracer: Callable[[FrameType, str, Any], Any]) -> T:

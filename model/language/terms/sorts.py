@@ -30,8 +30,7 @@ class SortMeta(type):
     def __iter__[S](cls: type[S]) -> Iterator[S]:
         frame = sys._getframe(1)
         # list(App), enumerate(App), *App and zip(App, ...) do not come from GET_ITER.
-        instructions, i = bytecode.executing(frame)
-        if instructions[i].opname != "GET_ITER":
+        if not bytecode.begins_loop(frame):
             raise _no_elements(cls, frame)
         return _one_symbol(cls)  # type: ignore[type-var]  # with a bound on S, mypy would refuse sorted(Job)
 

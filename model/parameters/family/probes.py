@@ -51,7 +51,7 @@ def call_watched[T](spec: Callable[[], T], record: Record, *, replaces_builtins:
     """Call ``spec``, and record its probes. If it ``replaces_builtins``, the modules of the spec have those of
     `open_tuples` meanwhile."""
     if not stack.can_read_stacks():
-        raise Unreadable("following a spec's parameters needs CPython 3.14")
+        raise Unreadable("following a spec's parameters needs CPython 3.14 or 3.15")
     tracer = _Tracer(record, BUILTINS if replaces_builtins else {})
     record.catching = tracer.catching
     with PATCHING:

@@ -1,4 +1,4 @@
-"""The bytecode of CPython 3.14 without its stack: each operation names those that give it its inputs."""
+"""The bytecode of CPython 3.14 and 3.15 without its stack: each operation names those that give it its inputs."""
 
 from __future__ import annotations
 
