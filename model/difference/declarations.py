@@ -9,7 +9,8 @@ from typing import NamedTuple
 
 from model.difference.evidence import Edited
 from model.difference.restating import DEADLOCK, former
-from model.explain.listing import declarations
+from model.explain.listing import declarations, listing
+from model.explain.quoting import is_quoted
 from model.language import Expr, Lookup, Machine, PropertyKind
 from model.language.printing.helpers import HelperWording, enabled_text
 from model.language.printing.statements import Part, behaviour, claims
@@ -75,6 +76,7 @@ def edits_between(old: Machine, new: Machine) -> Iterator[Edited]:
     before = _parts(old, old_wording)
     after = _parts(new, new_wording)
     helpers = _changed_helpers(old_wording.definitions, new_wording.definitions)
+    old_sources, new_sources = _quoted_actions(old), _quoted_actions(new)
     is_changed = False
     for key in before | after:
         was = before.get(key, _Lines())
@@ -82,9 +84,20 @@ def edits_between(old: Machine, new: Machine) -> Iterator[Edited]:
         if was.meant != now.meant:
             is_changed = True
             lines = _changed_lines(was.listed, now.listed) or _uses(now.listed, helpers, new_wording.definitions)
+            if key in new_sources and (key in old_sources or key not in before):
+                lines = _changed_lines(old_sources.get(key, ()), new_sources[key]) or lines
             change = "added" if not was.meant else "removed" if not now.meant else "changed"
             yield Edited(*key, change, lines or _changed_lines(was.meant, now.meant))
     yield from helpers if is_changed else ()
+
+
+def _quoted_actions(machine: Machine) -> dict[tuple[str, str], list[str]]:
+    """Return the source of each action that `show` quotes, such as a cycle in plain Python."""
+    quoted = {action.name for action in machine.actions if is_quoted(action)}
+    if not quoted:
+        return {}
+    actions = (part for part in listing(machine).parts if part.kind == "action" and part.name in quoted)
+    return {("action", part.name): [part.head, *(f"  {line}" for line in part.lines)] for part in actions}
 
 
 def _changed_helpers(old: Mapping[str, str], new: Mapping[str, str]) -> list[Edited]:

@@ -270,7 +270,7 @@ class Audit:
                 for rule in (dead_code.findings, misread.findings, uncalled.findings):
                     for place, problem in rule(node, file, self.reached):
                         yield Location(file.source.file, place.lineno), problem
-                for plain_rule in (misread.unread_conditions, python_objects.findings):
+                for plain_rule in (misread.unread_conditions, misread.descriptions, python_objects.findings):
                     for place, problem in plain_rule(node, file, self.translated_lines):
                         yield Location(file.source.file, place.lineno), problem
         yield from outside_bodies.findings(machine, names)

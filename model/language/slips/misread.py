@@ -11,6 +11,7 @@ from model.language.python.errors import Location
 from model.language.python.source import Function, nodes_in
 from model.language.slips.dead_code import Findings
 from model.language.slips.names import UNKNOWN, File, quoted
+from model.language.terms.indexing import ComputedElement
 from model.language.terms.types import EnumType
 from model.language.terms.variables import Scalar
 
@@ -44,8 +45,6 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
             yield from _unused_elements(node, file)
         case ast.FunctionDef(decorator_list=[ast.Attribute(attr="action")]):
             yield from _unused_parameters(node, file)
-        case ast.Attribute(value=variable, attr="name") if _is_taken_for_a_member(node, file):
-            yield node, f"{quoted(node)} is the name of the variable; compare {ast.unparse(variable)} with a member"
         case ast.Name(ctx=ast.Load()) | ast.Attribute(ctx=ast.Load()):
             yield from _used_up(node, file)
     if isinstance(node, Function | ast.GeneratorExp):
@@ -62,6 +61,45 @@ def unread_conditions(node: ast.AST, file: File, translated: Collection[Location
                     yield node, f"{name.id} is never used, so {quoted(value)} is not part of the spec"
 
 
+def descriptions(node: ast.AST, file: File, translated: Collection[Location]) -> Findings:
+    """Yield ``node`` if it describes a symbol and is tested as if it were its value. In a body, that is an error."""
+    match node:
+        case ast.Attribute(subject, "name" | "type", ast.Load()):
+            pass
+        case ast.Call(ast.Name() as function, [subject]) if any(file.value(function) is f for f in (str, repr, format)):
+            pass
+        case ast.JoinedStr([ast.FormattedValue(subject)]):
+            pass
+        case _:
+            return
+    if not _is_one_value(subject, file) or Location(file.source.file, node.lineno) in translated:
+        return
+    if any(_is_tested(use, file) for use in _uses_of(node, file)):
+        value = ast.unparse(subject)
+        yield node, f"{quoted(node)} describes {value}, and is the same in every state; compare {value} itself"
+
+
+def _is_one_value(node: ast.expr, file: File) -> bool:
+    value = file.value(node)
+    if isinstance(value, Scalar):  # the name of a number is rarely taken for its value
+        return isinstance(value.type, EnumType)
+    return isinstance(value, ComputedElement)
+
+
+def _uses_of(node: ast.expr, file: File) -> list[ast.expr]:
+    """Return ``node``, and the reads of the name to which it is assigned."""
+    match file.source.parents[node]:
+        case ast.Assign([ast.Name() as name]) | ast.AnnAssign(ast.Name() as name) | ast.NamedExpr(name):
+            return [node, *file.uses(name, ast.Load)]
+    return [node]
+
+
+def _is_tested(node: ast.expr, file: File) -> bool:
+    is_asserted = any(isinstance(around, ast.Assert) for around in file.source.ancestors(node))
+    is_tested = isinstance(file.source.parents[node], ast.Compare | ast.Subscript | ast.Match | ast.Attribute)
+    return is_tested and not is_asserted
+
+
 def _is_python_bool(node: ast.expr, file: File) -> bool:
     if (value := file.value(node)) is not UNKNOWN:
         return isinstance(value, bool)
@@ -74,14 +112,6 @@ def _is_python_bool(node: ast.expr, file: File) -> bool:
         case ast.Name():
             return file.always(node, lambda each: _is_python_bool(each, file))
     return isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not)
-
-
-def _is_taken_for_a_member(name: ast.Attribute, file: File) -> bool:
-    """Return whether the name of a variable that holds an enum is tested or looked up. In a body, that is an error."""
-    variable = file.value(name.value)
-    if not isinstance(variable, Scalar) or not isinstance(variable.type, EnumType):
-        return False
-    return isinstance(file.source.parents[name], ast.Compare | ast.Subscript | ast.Match | ast.Attribute)
 
 
 def _is_condition(node: ast.expr, file: File) -> bool:

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from model.language.python.bytecode import has_local
 from model.language.terms.expressions import After, Expr, Ite, Let, Op, Quantified, Read, Symbol
 from model.language.terms.walking import children, copied, free_symbols, in_scope, walk
 
@@ -46,10 +47,7 @@ class Definition:
     @property
     def is_anonymous(self) -> bool:
         """Whether the translation has made it for a part of an expression, to which the user has given no name."""
-        if not self.is_generated or self.origin is None:
-            return self.is_generated
-        code = self.origin.call.code
-        return self.label not in (*code.co_varnames, *code.co_cellvars, *code.co_freevars)
+        return self.is_generated and (self.origin is None or not has_local(self.origin.call.code, self.label))
 
     def expanded(self, arguments: tuple[Expr, ...]) -> Expr:
         """Return a copy of the body with ``arguments`` in place of the parameters."""

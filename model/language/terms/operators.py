@@ -17,7 +17,7 @@ from __future__ import annotations
 
 import enum
 import functools
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from model.language.python.errors import STANDING, Location, SpecError, precedence_hint, where
 from model.language.python.origins import STAGE, Site, note_built
@@ -73,20 +73,20 @@ class Expr(NoPythonValue):
     def __add__(self, other: Operand) -> Expr:
         return arithmetic("+", self, other)
 
-    def __radd__(self, other: Operand) -> Expr:
-        return arithmetic("+", other, self)
+    def __radd__(self, other: Operand) -> Integer:
+        return cast("Integer", arithmetic("+", other, self))
 
     def __sub__(self, other: Operand) -> Expr:
         return arithmetic("-", self, other)
 
-    def __rsub__(self, other: Operand) -> Expr:
-        return arithmetic("-", other, self)
+    def __rsub__(self, other: Operand) -> Integer:
+        return cast("Integer", arithmetic("-", other, self))
 
     def __mul__(self, other: Operand) -> Expr:
         return arithmetic("*", self, other)
 
-    def __rmul__(self, other: Operand) -> Expr:
-        return arithmetic("*", other, self)
+    def __rmul__(self, other: Operand) -> Integer:
+        return cast("Integer", arithmetic("*", other, self))
 
     def __floordiv__(self, other: int) -> Expr:
         return divide("//", self, other)
@@ -131,6 +131,12 @@ class Expr(NoPythonValue):
 
     def __invert__(self) -> Expr:
         return logic("~", self)
+
+
+if TYPE_CHECKING:
+
+    class Integer(Expr, int):  # type: ignore[misc]
+        """For type checkers, what a Python number becomes in ``total += held[j]``. The name may keep its type."""
 
 
 def _is_share(value: object) -> bool:

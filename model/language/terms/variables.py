@@ -250,14 +250,15 @@ class VariableBase(Symbolic):
 class Variable[I](_NoValue, VariableBase):
     """A variable over one to three sorts: ``x[a]``, ``x[a, n]``; in an action also ``x[a] = e``, ``x[a] += e``."""
 
-    def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
+    # A type checker does not learn from `require(job is not None)`. `NAME_is_well_defined` checks such an index.
+    def __getitem__(self, index: I | ComputedElement[I] | None) -> Expr:
         if isinstance(index, Symbol):
             return self._read(self._indices(index))
         selection = Selection(index)
         read = self._read(self._indices(selection.indices))
         return _SelectedCell(selection, read) if selection.computed else read
 
-    def __setitem__(self, index: I | ComputedElement[I], value: Operand) -> None:
+    def __setitem__(self, index: I | ComputedElement[I] | None, value: Operand) -> None:
         selection = Selection(index)
         if (
             isinstance(value, Addition)
@@ -337,7 +338,7 @@ class Table[I](_NoValue):
         refuse_text(self.name)
         return self.name
 
-    def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
+    def __getitem__(self, index: I | ComputedElement[I] | None) -> Expr:
         selection = Selection(index)
         return selection.read(self._entry(check_indices(self.name, self.sorts, selection.indices)))
 

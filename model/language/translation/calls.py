@@ -144,7 +144,7 @@ def _is_used_as_condition(mixture: Either) -> bool:
 
 def callback(function: Callable[..., Any]) -> Callable[..., Any]:
     """Return ``function`` for a caller that is not translated."""
-    runs = translated(function)
+    runs: Callable[..., Any] = translated(function)
     if not is_translated(runs):
         return function
     if current().calls and is_forwarding(current().calls[-1].function):  # which only passes the result on

@@ -1,5 +1,6 @@
 """Builds the smallest expression for a condition, in which Python's own True and False vanish."""
 
+import ast
 import functools
 import operator
 from collections.abc import Callable, Iterable, Mapping
@@ -7,6 +8,8 @@ from dataclasses import replace
 from typing import Any
 
 from model.language.data.base import write
+from model.language.printing.constructs import source_node
+from model.language.python.bytecode import has_local
 from model.language.python.origins import STAGE, current_site
 from model.language.terms.definitions import define
 from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
@@ -106,7 +109,7 @@ def named(name: str, expr: Any) -> Any:
 def named_in_loops(name: str, expr: Any) -> Any:
     """Like `named`, for an expression that is seldom repeated unless a loop is unrolled."""
     reading = current()
-    if isinstance(expr, Expr) and not (reading.passes or reading.has_sequence):
+    if isinstance(expr, Expr) and not (reading.passes or reading.has_unrolled):
         if _size(expr) <= _MAX_WRITTEN_NODES and (_size(expr) <= _MAX_DEPTH or _depth(expr) <= _MAX_DEPTH):
             return expr
     return named(name, expr)
@@ -147,19 +150,30 @@ def _kept(name: str, expr: Expr) -> Expr | None:
     if len(sorts) < len(symbols) or len(sorts) > _MAX_INDICES or isinstance(expr.type, SortType):
         return None
 
-    def cell_for(value: Expr, label: str) -> Callable[[], Expr]:
-        variable = local_variable(recording.unique(label), sorts, value.type, label, may_be_undefined=True)
+    def cell_for(value: Expr, stem: str, label: str) -> Callable[[], Expr]:
+        variable = local_variable(recording.unique(stem), sorts, value.type, label, may_be_undefined=True)
         write(recording, variable, symbols, value, binders=symbols, origin=current_site())
         return lambda: Read(variable, symbols)
 
     # It is computed in every step, but has to be defined only where it is used.
     is_defined = reading.definedness.of(expr)
     read_value, read_is_defined = (
-        cell_for(expr, name),
-        None if is_defined is None else cell_for(is_defined, "is_defined"),
+        cell_for(expr, name, _label(name, expr)),
+        None if is_defined is None else cell_for(is_defined, "is_defined", ""),
     )
     reading.begin_stage(recording.stage)
     return read_value() if read_is_defined is None else Partial(read_is_defined(), read_value(), read_value())
+
+
+def _label(name: str, expr: Expr) -> str:
+    """Return what explanations call a kept value: the user's name for it, or else its source."""
+    site = current_site()
+    if site is not None and has_local(site.call.code, name):
+        return name
+    if type(expr) is Op and expr.op == "~" and source_node(expr.origin) is None:  # the path of an `else`
+        return f"(not {_label(name, expr.args[0])})"
+    node = source_node((expr.definition.body if isinstance(expr, Let) else expr).origin)
+    return f"({ast.unparse(node)})" if isinstance(node, ast.expr) else name
 
 
 def with_symbols(expr: Expr, by: Mapping[int, Symbol]) -> Expr:

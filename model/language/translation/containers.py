@@ -18,7 +18,17 @@ from model.language.terms.indexing import bound_symbol
 from model.language.terms.per_element import refuse_text
 from model.language.translation import items as contents
 from model.language.translation.comparisons import equal, is_symbolic, ordered
-from model.language.translation.conditions import Condition, Symbols, both, either, exists, for_all, named, negation
+from model.language.translation.conditions import (
+    Condition,
+    Symbols,
+    both,
+    either,
+    exists,
+    for_all,
+    named,
+    named_in_loops,
+    negation,
+)
 from model.language.translation.flow import demand
 from model.language.translation.items import ARBITRARY, Item, Rank
 from model.language.translation.iteration import MAX_VALUES, for_item, items_of
@@ -223,7 +233,9 @@ class Container(Compound):
         current().disturbed |= {loop for loop in watching if not (keeps_keys and loop.gets_only_keys)}
         current().effects += 1
         path = current().recording.conditions
-        condition: Condition = named("condition", both(*(c for c in path if all(c is not old for old in self._path))))
+        condition: Condition = named_in_loops(
+            "condition", both(*(c for c in path if all(c is not old for old in self._path)))
+        )
         return condition
 
     def add_items(self, new: Sequence[Item]) -> None:

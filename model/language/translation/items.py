@@ -341,7 +341,7 @@ def _size_to_unroll(sort: type[Sort]) -> int:
     declared = declaration_of(sort)
     if isinstance(declared.names, Names):
         declared.names.size._used("is the number of passes of a loop")
-    current().has_sequence = True
+    current().has_sequence = current().has_unrolled = True
     return declared.size
 
 

@@ -101,6 +101,8 @@ class Reading:
     """False from a ``return``, ``break`` or ``continue`` to the end of its branch."""
     has_sequence: bool = False
     """Whether a loop goes through the elements of a sort one by one."""
+    has_unrolled: bool = False
+    """Whether it does so with a copy of some code for each element."""
     has_names: bool = False
     """Whether it has an expression so large that it has got a name of its own."""
     scopes: list[Scope] = field(default_factory=list)

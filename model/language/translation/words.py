@@ -127,7 +127,8 @@ def _dominant(shares: Any) -> Share:
     items = items_of(shares)
     if any(item.is_present is not True for item in items):
         refuse("dominant() takes no filter; use a share of 0 instead, as in share(held[r] if counts[r] else 0, ...)")
-    return dominant(Cases((item.symbols, definite(item.value)) for item in items))
+    cases: Any = Cases((item.symbols, definite(item.value)) for item in items)
+    return dominant(cases)
 
 
 REPLACEMENTS: Final[dict[Any, Callable[..., Any]]] = {

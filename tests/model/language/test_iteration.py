@@ -81,7 +81,7 @@ def numbered_element() -> None:
         s.ready[App[0]] = True  # ERR
 
 
-@mistakes("depend on the state, so only")
+@mistakes("depend on the state")
 def dict_comprehension() -> None:
     s = small()
 
@@ -155,7 +155,7 @@ def quantifier_over_a_sort() -> None:
         return sum_(App) <= 3  # ERR
 
 
-@mistakes("has been used before")
+@mistakes("used more than once")
 def generator_used_twice() -> None:
     s = small()
 

@@ -58,6 +58,9 @@ def test_a_value_that_changes_after_its_action(tmp_path, before, guard, after, i
         {"scope": "rules = [idle, lambda k: held[k] < 2] #!"},
         {"scope": "rules = [waiting.is_empty()]", "action": "require(*rules)"},
         {"scope": "mode = m.scalar('mode', Phase, Phase.DONE)\nif mode.name == 'DONE': #!\n    size += 1"},
+        {"scope": "mode = m.scalar('mode', Phase, Phase.DONE)\nsize += mode.type == Phase.DONE #!"},
+        {"scope": "mode = m.scalar('mode', Phase, Phase.DONE)\nsize += str(mode) == 'Phase.DONE' #!"},
+        {"scope": "mode = m.scalar('mode', Phase, Phase.DONE)\ntext = mode.name #!\nsize += text == 'DONE'"},
     ],
 )
 def test_a_value_that_is_shared_uncalled_or_unused(tmp_path, parts):

@@ -71,7 +71,7 @@ WITHOUT_A_SEQUENCE = {
     "division": """
         import math
         held[a], free.next = divmod(free - 2, need[a] - 3)
-        steps[a] += math.ceil((held[a] - 1) / need[a]) + (held[a] - 5) // 2 + 10 * ((free - 7) % 3)
+        steps[a] += 7 // need[a] + math.ceil((held[a] - 1) / need[a]) + (held[a] - 5) // 2 + 10 * ((free - 7) % 3)
     """,
     "exclusive or": "if (held[a] > 0) ^ (free > 1):\n    held[a] = 7",
     "a product": "import itertools\nfor j, n in itertools.product(Job, Node):\n    if held[j]:\n        pods[j, n] = 0",
@@ -378,7 +378,7 @@ def test_a_simultaneous_loop_in_core_words_is_a_slip_only_beside_plain_python():
     assert len(machine_of(Program(loop, claim="free > 0 or not free")).warnings) == 1
 
 
-@pytest.mark.parametrize("test", ["~(free > 0) and held[a]", "mode == Phase.RUNS"])
+@pytest.mark.parametrize("test", ["~(free > 0) and held[a]", "mode == Phase.RUNS", "mode.name == 'RUNS'"])
 def test_a_test_of_the_state_is_no_dead_code(test):
     program = Program(f"if {test}:\n    held[a] = 1", helpers="mode = m.scalar('mode', Phase, init=Phase.NEW)")
     assert not machine_of(program).warnings

@@ -1,15 +1,21 @@
 """The other parts of gangproof on a spec in plain Python: variations, listings, mutants, exports and proofs."""
 
 import enum
+import re
+from dataclasses import replace
 
 import pytest
 
 import gangproof
+from model.difference.declarations import edits_between
 from model.explain.listing import listing
 from model.explore import explore
 from model.language import Machine, Sort, SpecError, Variation, require, sum_, when
+from model.language.printing.helpers import wording_of_explanations
 from model.language.storage.digest import digest
+from model.language.terms.definitions import as_written
 from model.mutants.generation import generate
+from tests.helpers.model.plain_python import Program, machine_of
 
 
 class Job(Sort):
@@ -136,6 +142,109 @@ def test_a_listing_quotes_a_cycle_until_a_variation_edits_it():
     assert "chosen.append(j)" not in lines(Variation(cycle()).drop_guard("schedule", "chosen"))
 
 
+def greedy(size: tuple[int, ...] = (2, 1, 2), slots: int = 3, is_careful: bool = True) -> Machine:
+    m = Machine("greedy")
+    m.sort(Job, len(size), ordered=True)
+    need = m.constant("need", Job, size)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    def fits(j, chosen):
+        return need[j] + sum(need[k] for k in chosen) <= slots + (not is_careful)
+
+    @m.action
+    def schedule():
+        chosen = []
+        for j in Job:
+            if not runs[j] and fits(j, chosen):
+                chosen.append(j)
+        require(chosen, not any(runs[j] for j in Job))
+        for j in chosen:
+            runs[j] = True
+
+    @m.action
+    def place():
+        placed = 0
+        for _ in range(8):
+            if placed < 2 and any(runs[j] and need[j] > placed for j in Job):
+                placed += 1 + placed % 2
+        require(placed > sum(need[j] for j in Job if runs[j]) - 3)
+        for j in Job:
+            runs[j] = False
+
+    @m.always
+    def slots_are_enough():
+        return sum(need[j] for j in Job if runs[j]) <= slots
+
+    return m
+
+
+GENERATED_NAME = re.compile(r"\b(condition|result|value|is_present|[a-z]+_\d+)\b")
+
+
+@pytest.mark.extended
+def test_an_explanation_tells_each_pass_in_the_users_names():
+    text = str(gangproof.check(greedy, size=(2, 2, 1), is_careful=False, only=["slots_are_enough"]))
+    assert "for job2: chosen[job2] = true" in text
+    assert not GENERATED_NAME.search(text)
+
+
+def test_the_value_of_an_unrolled_loop_has_the_users_name():
+    machine = greedy()
+    text = wording_of_explanations(machine).text(as_written(machine.actions[1].guards[0].condition), {})
+    assert "placed" in text
+    assert not GENERATED_NAME.search(text)
+
+
+def test_a_diff_quotes_the_changed_lines_of_a_cycle():
+    old = Program("for j in Job:\n    if need[j] <= free:\n        free.next -= need[j]")
+    new = replace(old, body=old.body.replace("<=", "<"))
+    (edit,) = edits_between(machine_of(old), machine_of(new))
+    assert [line.split() for line in edit.lines] == [
+        ["-", "if", "need[j]", "<=", "free:"],
+        ["+", "if", "need[j]", "<", "free:"],
+    ]
+
+
+class CycleDriver:
+    """The scheduler of `cycle`, at its defaults."""
+
+    inputs = ("schedule", "finish")
+
+    def __init__(self):
+        self.need, self.running = {"job1": 2, "job2": 1, "job3": 2}, set()
+
+    def perform(self, action, job=None):
+        if action == "finish":
+            self.running.remove(job)
+            return
+        for name in sorted(self.need, key=self.need.get, reverse=True):
+            if sum(self.need[other] for other in {*self.running, name}) <= 3:
+                self.running.add(name)
+
+    def observed(self):
+        return {f"runs[{name}]": name in self.running for name in self.need}
+
+
+@pytest.mark.extended
+def test_a_driver_is_compared_with_a_cycle(tmp_path, monkeypatch):
+    class Lazy(CycleDriver):
+        def perform(self, action, job=None):
+            super().perform(action, job)
+            self.running.discard("job2")
+
+    monkeypatch.chdir(tmp_path)
+    assert gangproof.fuzz_driver(cycle(), CycleDriver, inputs=20).exit_status == 0
+    assert gangproof.fuzz_driver(cycle(), Lazy, inputs=20).exit_status == 1
+
+
+@pytest.mark.extended
+def test_the_certificate_of_a_cycle_is_verified(tmp_path):
+    file = tmp_path / "cycle.smt2"
+    assert gangproof.prove(cycle, only=["slots_are_enough"], certificate=file).exit_status == 0
+    assert gangproof.verify_certificate(file, cycle).exit_status == 0
+    assert gangproof.verify_certificate(file, cycle, slots=4).exit_status == 1
+
+
 def test_mutants_name_the_users_source():
     changes = {mutant.mutation.change for mutant in generate(pool())}
     assert {"drop the condition `held[j] < size`", "drop the write `held[j] += 1`"} <= changes
@@ -146,8 +255,10 @@ def test_the_digest_is_the_same_in_each_build():
 
 
 @pytest.mark.extended
-def test_an_action_without_a_sequence_is_proved_for_any_size():
-    assert gangproof.prove(pool, any_size=True, only=["slots_are_enough"]).exit_status == 0
+def test_an_action_without_a_sequence_is_proved_for_any_size(tmp_path):
+    file = tmp_path / "pool.smt2"
+    assert gangproof.prove(pool, any_size=True, only=["slots_are_enough"], certificate=file).exit_status == 0
+    assert gangproof.verify_certificate(file, pool).exit_status == 0
 
 
 def test_an_edited_file_is_not_translated_in_place_of_the_code_that_runs(tmp_path):

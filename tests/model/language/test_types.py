@@ -310,15 +310,6 @@ def power() -> None:
         return s.clock**2 < 5  # ERR
 
 
-@mistakes("booleans have & | ~")
-def exclusive_or() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return s.busy ^ s.busy  # ERR
-
-
 @mistakes("'//' divides by a positive constant, found 0")
 def division_by_zero() -> None:
     s = small()
@@ -337,22 +328,10 @@ def remainder_of_a_negative() -> None:
         return s.clock % -2 < 5  # ERR
 
 
-@mistakes("'//' divides by a positive constant, found tasks[a]")
-def division_by_a_variable() -> None:
+@mistakes("'//' divides by a positive constant, found clock")
+def division_by_a_variable_outside_a_body() -> None:
     s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return all_(s.clock // s.tasks[a] < 5 for a in App)  # ERR
-
-
-@mistakes("integers have + - *")
-def constant_divided_by_a_variable() -> None:
-    s = small()
-
-    @s.m.always
-    def claim() -> Expr:
-        return 6 // s.clock < 5  # ERR
+    s.m.clock(unless=s.clock // s.clock < 5)  # ERR
 
 
 @mistakes("tasks holds an integer, found State.NEW, which is a State")

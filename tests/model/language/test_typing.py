@@ -74,6 +74,15 @@ def toy(apps: int = 2) -> Machine:
         holder.next = None
         timer.start(a, units=1)
 {mistake}
+    @m.action
+    def in_plain_python(n: Node) -> None:
+        total = 0
+        for a in sorted(App, key=lambda a: held[a, n]):
+            total += held[a, n]
+        app = next((a for a in App if held[a, n]), None)
+        require(app is not None, total < 3)
+        state[app], held[app, n] = State.DONE, total
+
     @m.always
     def within() -> Expr:
         return all_(used(n) <= cost[n] for n in Node) & m.enabled(act)
