@@ -25,9 +25,9 @@ from model.explain.scenes import illustrated
 from model.language import Machine, PropertyKind
 from model.language.printing.helpers import HelperWording
 from model.language.terms.partial import definedness
+from model.results.display.runs import run_of
 from model.results.errors import QueryError
 from model.results.trace import NamedState, Step, Trace, Value, named_state, show
-from model.results.trace_blocks import run_of
 from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Fault, Instance, Semantics, State
 

@@ -27,10 +27,10 @@ from collections.abc import Iterable, Iterator
 
 from gangproof.runtime.cells import CellRun, Notebook, current_notebook
 from gangproof.runtime.diagnostic import Diagnostic
-from model.language.codes import MachineCode
 from model.language.machine.edited_files import Scopes, edited_files
 from model.language.machine.edited_values import first_outdated
 from model.language.machine.provenance import Contribution, Provenance, keys_of, names_of
+from model.language.python.codes import MachineCode
 
 
 class OutOfDate(Diagnostic):

@@ -28,8 +28,8 @@ from typing import TYPE_CHECKING
 
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.owners import owner_of
-from model.language.codes import MachineCode
 from model.language.python.bytecode import is_module_code, line_at
+from model.language.python.codes import MachineCode
 from model.language.python.errors import Location, SpecError
 from model.language.python.marks import HOW_TO_MARK, INTENDED
 from model.language.python.origins import Site

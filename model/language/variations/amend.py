@@ -25,8 +25,8 @@ from typing import TYPE_CHECKING, Any
 
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.owners import owner_of
-from model.language.codes import MachineCode
 from model.language.machine.machine import Machine
+from model.language.python.codes import MachineCode
 from model.language.python.errors import SpecError, definition, where
 from model.language.python.redirection import code_of
 from model.language.terms.amendments import Amendments, amending, plain_function
