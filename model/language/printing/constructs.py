@@ -71,15 +71,6 @@ class _Resolver(ast.NodeTransformer):
         return name if isinstance(name, str) and name.isidentifier() else None
 
 
-def source_node(site: Site | None) -> ast.AST | None:
-    """Return the expression that ``site`` evaluates, or the assignment whose target it sets."""
-    source = None if site is None else source_of(site.call.code)
-    node = None if site is None or source is None else source.expression(site.call.code, site.offset)
-    if source is None or node is None or not isinstance(getattr(node, "ctx", None), ast.Store):
-        return node
-    return next(around for around in source.ancestors(node) if not isinstance(around, ast.Tuple))
-
-
 def assignment_text(site: Site | None) -> str | None:
     """Return the statement of a body that gives a name to what ``site`` has built, if there is one."""
     if site is None:

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from model.language.machine.machine import Machine
-from model.language.printing.constructs import assignment_text, source_node
+from model.language.printing.constructs import assignment_text
 from model.language.printing.helpers import HelperWording
 from model.language.printing.wording import Wording
 from model.language.python.errors import Location
-from model.language.python.origins import Site
+from model.language.python.origins import Site, source_node
 from model.language.terms.components import Action
 from model.language.terms.definitions import as_written, expressions_of, stage_of, uses_in
 from model.language.terms.expressions import Const, Expr, Let, Op, Read, Symbol

@@ -5,6 +5,7 @@ The checks for slips use this to find expressions that are lost, and listings us
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import inspect
 import itertools
@@ -17,7 +18,7 @@ from typing import TYPE_CHECKING
 
 from model.language.python import bytecode
 from model.language.python.errors import INSIDE, LANGUAGE, line_of, user_frame
-from model.language.python.source import remember
+from model.language.python.source import remember, source_of
 
 if TYPE_CHECKING:
     from model.language.terms.expressions import Expr, Symbol
@@ -188,6 +189,15 @@ def current_site() -> Site | None:
     """Return the running site of the body that is being read, if there is one."""
     origins = ORIGINS.get()
     return None if origins is None else origins.site()
+
+
+def source_node(site: Site | None) -> ast.AST | None:
+    """Return the expression that ``site`` evaluates, or the assignment whose target it sets."""
+    source = None if site is None else source_of(site.call.code)
+    node = None if site is None or source is None else source.expression(site.call.code, site.offset)
+    if source is None or node is None or not isinstance(getattr(node, "ctx", None), ast.Store):
+        return node
+    return next(around for around in source.ancestors(node) if not isinstance(around, ast.Tuple))
 
 
 def note_built(value: object) -> Site | None:

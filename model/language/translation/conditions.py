@@ -8,9 +8,8 @@ from dataclasses import replace
 from typing import Any
 
 from model.language.data.base import write
-from model.language.printing.constructs import source_node
 from model.language.python.bytecode import has_local
-from model.language.python.origins import STAGE, current_site
+from model.language.python.origins import STAGE, current_site, source_node
 from model.language.terms.definitions import define
 from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.partial import Partial
