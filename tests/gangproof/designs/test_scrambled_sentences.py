@@ -73,6 +73,7 @@ OWN = [
     "check counters.py:mistaken",
     "prove counters.py:counter",
     "diff counters.py:mistaken counters.py:counter",
+    "mutants counters.py:counter --generated --workers 1",
     "check gang --max-states 5",
     "explain gang --state false",
 ]
