@@ -19,6 +19,10 @@ each follows the other's *runs*, which are sequences of steps:
 
 That is for one set of values of the spec's parameters. `scopes` repeats it for the sets that the spec declares, and
 `over_ranges` for all sets in some ranges. Both merge their results with `tally`.
+
+In steps 3 and 4, the machine whose runs are searched is the *leader*, and the one that tries to take the same steps is
+the *follower*. Each machine has each role once. Step 4 builds their `product`, and searches it in `safety` or
+`liveness`.
 """
 
 from model.difference.comparing import difference

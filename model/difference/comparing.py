@@ -1,40 +1,60 @@
-"""Explores two machines and compares them."""
+"""Judges a change of a spec at one set of sizes: it explores the old and the new machine, and compares them.
+
+    found = difference(old, new)
+    found.broke       # ("quota_is_kept",)
+    found.only_new    # the shortest run that only the new machine allows
+
+`difference` reads from top to bottom, and leaves each step to another module:
+
+1. Compare the text of the specs (`declarations`). If a property's formula, its *statement*, was edited, add the old one
+   to the new machine (`same_values`, `restating`), so that a weaker one cannot hide a fault.
+2. Explore both machines.
+3. For each property that both violate, ask whether it fails in a new way (`trends`). Pair the verdicts
+   (`verdict_pairs`).
+4. Find the runs that only one machine has (`inclusion`), and the most that a run can cost (`costs`).
+
+With a mapping, it is a *refinement check*: whether each run of the new machine, seen through the mapping, is a run of
+the old one. The specs may then be unrelated in their text, so edits, trends and costs are left out.
+
+All steps share one time limit. A step that a limit cuts short gives UNKNOWN for its own part, and never HOLDS.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import copy
 import time
-from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
 
 from gangproof.runtime.deadline import INTERRUPTED, OutOfBudget, out_of_time
 from gangproof.runtime.diagnostic import Diagnostic
 from model.difference.costs import figures_of
 from model.difference.declarations import edits_between, redefined_properties
-from model.difference.evidence import NO_EFFECT, SLIP, Edited, Effect, Inclusion, MostCalls
+from model.difference.evidence import NO_EFFECT, Effect, Inclusion, MostCalls
 from model.difference.inclusion import MAX_PAIRS, RunComparison
+from model.difference.never_run import never_run
 from model.difference.observing import Observer, RefinementMapping, observer
-from model.difference.property_change import Change, Failures, PropertyChange, Trend
-from model.difference.restating import former, with_old_statements
+from model.difference.property_change import Change, Failures, Trend
+from model.difference.restating import former
 from model.difference.result import Difference
-from model.difference.same_values import Restatement, is_same_scope, restatement_of
+from model.difference.same_values import Restatement, restatement_of
 from model.difference.sides import CheckLimits
 from model.difference.trends import Trends
+from model.difference.verdict_pairs import VerdictPairs, split_old_statements
 from model.explain.evidence import with_evidence
 from model.explain.scenes import illustrated
 from model.explore import Exploration, Progress
-from model.language import Action, Location, Machine
-from model.language.printing.helpers import HelperWording
-from model.language.terms.walking import walk
+from model.language import Machine, Property
 from model.results.doubts import ResultCode, hidden_deadlocks
 from model.results.merging import without_blocks
 from model.results.trace import in_steps
-from model.results.verdict import Outcome, PropertyVerdict, Verdict
+from model.results.verdict import Outcome, Verdict
 from model.results.wording import NumberedMember, assignment
 
-_STATEMENTS = ("property", "terminal", "constant")
+_STATEMENTS: Final = ("property", "terminal", "constant")
+"""The kinds of declaration whose edit can change what a property claims."""
 
 
 def difference(
@@ -55,95 +75,107 @@ def difference(
     comparisons have used ``time_spent`` of the time.
     """
     observed = observer(old.finish(), new.finish(), mapping)
-    started = time.perf_counter() - time_spent
+    is_refinement = mapping is not None
+    limits = _Limits(
+        max_states=max_states,
+        max_memory=max_memory,
+        time_limit=time_limit,
+        started=time.perf_counter() - time_spent,
+        progress=progress,
+        stop=stop,
+    )
 
-    def explore(machine: Machine, memory_held: int) -> Exploration:
-        return Exploration(
-            machine,
-            max_states=max_states,
-            max_memory=max_memory,
-            memory_held=memory_held,
-            time_limit=time_limit,
-            time_spent=time.perf_counter() - started,
-            progress=progress,
-            stop=stop,
-        )
-
-    def check(pairs: int) -> None:
-        if why := why_to_end(time.perf_counter() - started, time_limit, stop):
-            raise OutOfBudget(why)
-        if pairs > max(max_states or 0, MAX_PAIRS):
-            raise OutOfBudget(f"there are more than {pairs:,} pairs of states")
-
-    edits = list(edits_between(old, new)) if mapping is None else []
+    # 1. The text.
+    edits = [] if is_refinement else list(edits_between(old, new))
     may_restate = any(edit.kind in _STATEMENTS for edit in edits)
     restatement = restatement_of(old, new) if may_restate else Restatement(standard=old)
-    standard, doubtful = restatement.standard, restatement.doubtful
-    _ = new.warnings  # of the machine itself, which its copy then shares
-    before = explore(old, memory_held=0)
-    held = 0 if max_memory is None else max_memory - before.budget.spare
-    after = explore(new if standard is None else with_old_statements(standard, new, doubtful), memory_held=held)
-    comparison = _Comparison(before, after, observed, check, max_states)
-    failures = comparison.failures(doubtful, _only_fairer(old, new, restatement)) if mapping is None else {}
-    generated = {each.name for each in old.properties if each.is_generated}
+
+    # 2. The states.
+    _ = new.warnings  # computes those of the machine itself, which its copy with the old statements then shares
+    explored_old = limits.explore(old)
+    explored_new = limits.explore(restatement.added_to(new), beside=explored_old)
+    graphs = _GraphComparison(explored_old, explored_new, observed, limits.check, max_states)
+
+    # 3. The properties.
+    failures = {} if is_refinement else graphs.failures(restatement.doubtful, _only_fairer(old, new, restatement))
     # In each story, "the change" is the one from the old spec to the new one, even if the old one is a variation.
-    old_verdict = _explained(before, {}, base=old)
-    new_verdict = _explained(after, failures, base=old if mapping is None else new)
-    olds, news = ({each.name: each for each in side.properties} for side in (old_verdict, new_verdict))
-    own = {each.name for each in new.properties}
-    restated = {
-        name: _as_old_statement(name, news.pop(former(name))) for name in doubtful if former(name) in news.keys() - own
-    }
-    verdict = replace(new_verdict, properties=tuple(news.values()))
-    for name, each in restated.items():
-        has_new_run = former(name) in failures and failures[former(name)].added is not None
-        if has_new_run or (news[name].outcome is not Outcome.VIOLATED and each.outcome is not Outcome.HOLDS):
-            news[name] = each
-    # A weaker statement fails in fewer runs, so without the old one only a new fault means something.
-    for name in (doubtful - restated.keys()) & failures.keys():
-        trend = Trend.SAME if failures[name].trend is Trend.BETTER else failures[name].trend
-        failures[name] = replace(failures[name], trend=trend, removed=None)
-    properties = tuple(
-        PropertyChange(
-            name,
-            olds.get(name),
-            news.get(name),
-            name in restatement.redefined,
-            (name in doubtful - restated.keys()) if name in news else mapping is None and name not in generated,
-            old_statement=restated.get(name),
-            new_statement=verdict[name] if name in restated else None,
-            has_lost_a_trigger=_has_lost_a_trigger(before, after, name, former(name) if name in restated else name),
-            failures=failures.get(former(name), failures.get(name)),
-        )
-        for name in olds | news
-    )
+    old_verdict = _explained(explored_old, {}, base=old)
+    extended_verdict = _explained(explored_new, failures, base=new if is_refinement else old)
+    new_verdict, on_old_statements = split_old_statements(extended_verdict, new, restatement)
+    generated = frozenset(claim.name for claim in old.properties if claim.is_generated)
+    properties = VerdictPairs(
+        explored_old=explored_old,
+        explored_new=explored_new,
+        old=old_verdict,
+        new=new_verdict,
+        on_old_statements=on_old_statements,
+        restatement=restatement,
+        failures=failures,
+        may_disappear=frozenset(result.name for result in old_verdict.properties) if is_refinement else generated,
+    ).changes()
     warnings = [
-        *warnings_of_both(old_verdict, new_verdict),
+        *warnings_of_both(old_verdict, extended_verdict),
         *(Diagnostic.note(ResultCode.OTHER_PARAMETERS, text) for text in _other_parameters(old, new)),
     ]
-    only_old = _with_pictures(old, comparison.inclusion("old", "new")) if mapping is None else None
-    only_new = _with_pictures(new, comparison.inclusion("new", "old"))
-    most_calls, totals = comparison.figures() if mapping is None else ({}, {})
+
+    # 4. The runs and their costs.
+    only_old = None if is_refinement else _with_pictures(old, graphs.inclusion("old", "new"))
+    only_new = _with_pictures(new, graphs.inclusion("new", "old"))
+    most_calls, totals = ({}, {}) if is_refinement else graphs.figures()
     found = Difference(
         old=old_verdict,
-        new=verdict,
+        new=new_verdict,
         machines=(old, new),
         properties=properties,
         warnings=tuple(warnings),
-        effect=Effect(edits=tuple(edits), never_run=tuple(never_run(old, new, edits, new_verdict))),
+        effect=Effect(edits=tuple(edits), never_run=tuple(never_run(old, new, edits, extended_verdict))),
         only_new=only_new,
         only_old=only_old,
         most_calls=most_calls,
         totals=totals,
     )
-    # Even without edits: a change from `quota` to `2` gives the same machine at quota=2.
+
+    # The edits do not tell whether the change has an effect: `quota` and `2` give the same machine at quota=2.
     has_same_totals = not any(figures.increase for figures in totals.values())
-    if mapping is None and _has_same_properties(found) and has_same_totals and comparison.has_same_graph():
+    if not is_refinement and _has_same_properties(found) and has_same_totals and graphs.are_equal():
         return replace(found, effect=replace(found.effect, is_none=True), warnings=(*found.warnings, NO_EFFECT))
     return found
 
 
-class _Comparison:
+@dataclass(frozen=True, kw_only=True)
+class _Limits:
+    """The limits of one call of `difference`, whose clock has run since ``started``."""
+
+    max_states: int | None
+    max_memory: int | None
+    time_limit: float | None
+    started: float
+    progress: Callable[[Progress], None] | None
+    stop: Callable[[], bool] | None
+
+    def explore(self, machine: Machine, beside: Exploration | None = None) -> Exploration:
+        """Explore ``machine`` with the time that is left, and the memory that the search ``beside`` it leaves."""
+        memory_held = 0 if beside is None or self.max_memory is None else self.max_memory - beside.budget.spare
+        return Exploration(
+            machine,
+            max_states=self.max_states,
+            max_memory=self.max_memory,
+            memory_held=memory_held,
+            time_limit=self.time_limit,
+            time_spent=time.perf_counter() - self.started,
+            progress=self.progress,
+            stop=self.stop,
+        )
+
+    def check(self, pairs: int) -> None:
+        """Raise OutOfBudget if a search that has so many pairs of states must end."""
+        if why := why_to_end(time.perf_counter() - self.started, self.time_limit, self.stop):
+            raise OutOfBudget(why)
+        if pairs > max(self.max_states or 0, MAX_PAIRS):
+            raise OutOfBudget(f"there are more than {pairs:,} pairs of states")
+
+
+class _GraphComparison:
     """Compares the state graphs. A limit makes each answer unknown that it has cut short."""
 
     def __init__(
@@ -152,53 +184,59 @@ class _Comparison:
         self._explored = old, new
         self._runs = RunComparison(old, new, observed, check)
         self._trends = Trends(self._runs, check, max_states)
-        self._budget = old.search.budget or new.search.budget
+        self._limit_reached = old.search.budget or new.search.budget
+        """What has ended one of the searches early, if anything. Incomplete graphs are never compared."""
 
     def failures(self, restated: Collection[str], only_fairer: Collection[str]) -> dict[str, Failures]:
         """Compare each property that both specs violate, by the name of the statement that counts in the new spec.
 
-        That is the old statement, unless the new spec satisfies it, or only adds fairness for its new actions.
+        For a ``restated`` one, that is the old statement, unless the new spec satisfies it. For one that only adds
+        fairness for new actions, it is the new statement: without that fairness, the new actions could stall any run.
         """
-        before, after = (
-            [result.name for result in explored.audited.properties if result.outcome is Outcome.VIOLATED]
-            for explored in self._explored
-        )
-        found = {}
-        for name in before:
+        violated_in_old, violated_in_new = map(_violated_names, self._explored)
+        failures = {}
+        for name in violated_in_old:
             statements = [former(name), name] if name in restated and name not in only_fairer else [name]
-            name_after = next((statement for statement in statements if statement in after), None)
-            if name_after is None:
-                if name in only_fairer and former(name) in after:
-                    found[former(name)] = Failures(Trend.SAME)
-            elif self._budget:
-                found[name_after] = Failures(Trend.UNKNOWN, limit=self._budget)
+            name_in_new = next((statement for statement in statements if statement in violated_in_new), None)
+            if name_in_new is None:
+                if name in only_fairer and former(name) in violated_in_new:  # it fails only without that fairness
+                    failures[former(name)] = Failures(Trend.SAME)
+            elif self._limit_reached:
+                failures[name_in_new] = Failures(Trend.UNKNOWN, limit=self._limit_reached)
             else:
-                found[name_after] = self._trends.of(name, name_after)
-        return found
+                failures[name_in_new] = self._trends.of(name, name_in_new)
+        return failures
 
     def inclusion(self, leader: str, follower: str) -> Inclusion:
-        """Search for a run of ``leader`` that ``follower`` lacks."""
-        if why := next(filter(None, (e.verdict.what_to_run or e.search.budget for e in self._explored)), None):
-            return Inclusion(leader, Outcome.UNKNOWN, why=why)
+        """Search for a run of ``leader`` that ``follower`` lacks. Each is "old" or "new"."""
+        for explored in self._explored:
+            if why_incomplete := explored.verdict.what_to_run or explored.search.budget:
+                return Inclusion(leader, Outcome.UNKNOWN, why=why_incomplete)
         try:
-            found = self._runs.run_of_only(leader, follower)
+            refuted = self._runs.run_of_only(leader, follower)
         except OutOfBudget as limit:
             return Inclusion(leader, Outcome.UNKNOWN, why=str(limit))
-        if found is None and any(explored.program.machine.warnings for explored in self._explored):
-            return Inclusion(leader, Outcome.UNKNOWN, why=SLIP)
-        return found or Inclusion(leader, Outcome.HOLDS)
+        if refuted is not None:
+            return refuted
+        if any(explored.program.machine.warnings for explored in self._explored):
+            return Inclusion(leader, Outcome.UNKNOWN, why="a spec has a likely slip", is_due_to_warning=True)
+        return Inclusion(leader, Outcome.HOLDS)
 
     def figures(self) -> tuple[dict[str, MostCalls], dict[str, MostCalls]]:
         """Return the figures for each action and for each cost, if they are known."""
         with contextlib.suppress(OutOfBudget):
-            return ({}, {}) if self._budget else figures_of(*self._runs.sides.values())
+            return ({}, {}) if self._limit_reached else figures_of(*self._runs.sides.values())
         return {}, {}
 
-    def has_same_graph(self) -> bool:
+    def are_equal(self) -> bool:
         """Return whether both machines are known to have the same states, and the same steps that change a state."""
         with contextlib.suppress(OutOfBudget):
-            return not self._budget and self._runs.have_same_graph()
+            return not self._limit_reached and self._runs.have_same_graph()
         return False
+
+
+def _violated_names(explored: Exploration) -> list[str]:
+    return [result.name for result in explored.audited.properties if result.outcome is Outcome.VIOLATED]
 
 
 def _only_fairer(old: Machine, new: Machine, restatement: Restatement) -> frozenset[str]:
@@ -206,11 +244,14 @@ def _only_fairer(old: Machine, new: Machine, restatement: Restatement) -> frozen
     if not restatement.doubtful:
         return frozenset()
     old = restatement.standard or old
-    known, stripped = {action.name for action in old.actions}, copy.copy(new)
-    stripped.properties = [
-        replace(claim, fairness=tuple(f for f in claim.fairness if known & {action.name for action in f.actions}))
-        for claim in new.properties
-    ]
+    old_actions = {action.name for action in old.actions}
+
+    def without_new_fairness(claim: Property) -> Property:
+        kept = (fair for fair in claim.fairness if any(action.name in old_actions for action in fair.actions))
+        return replace(claim, fairness=tuple(kept))
+
+    stripped = copy.copy(new)
+    stripped.properties = [without_new_fairness(claim) for claim in new.properties]
     return restatement.doubtful - redefined_properties(old, stripped, restatement.constants)
 
 
@@ -227,21 +268,11 @@ def _explained(explored: Exploration, failures: Mapping[str, Failures], base: Ma
     return replace(explored.audited, properties=tuple(results))
 
 
-def _has_lost_a_trigger(before: Exploration, after: Exploration, name: str, name_after: str) -> bool:
-    """Whether the old spec violates a `leads_to` for arguments whose trigger never occurs in the new one."""
-    if not (before.program.live and after.program.live and before.search.complete and after.search.complete):
-        return False
-    violated = (arguments for other, arguments in before.liveness.violated if other == name)
-    return any((name_after, arguments) in after.liveness.never_triggered for arguments in violated)
-
-
-def _as_old_statement(name: str, result: PropertyVerdict) -> PropertyVerdict:
-    trace = replace(result.trace, violated=name) if result.trace and result.trace.violated else result.trace
-    return replace(result, name=name, how=f"as the old spec states it: {result.how}", trace=trace)
-
-
 def _has_same_properties(found: Difference) -> bool:
-    """A property that mentions a size, such as the quota, is still the same one at another size."""
+    """Whether every property has the same verdict and the same statement in both specs.
+
+    One that mentions a size, such as the quota, is still the same one at another size.
+    """
     old, new = (machine.parameters for machine in found.machines)
     other_values = [value for name, value in new.items() if old.get(name, value) != value]
     is_resized = bool(other_values) and all(map(is_size, other_values))
@@ -264,46 +295,6 @@ def why_to_end(seconds: float, time_limit: float | None, stop: Callable[[], bool
 
 def _with_pictures(machine: Machine, found: Inclusion) -> Inclusion:
     return found if found.trace is None else replace(found, trace=illustrated(machine, found.trace))
-
-
-def never_run(old: Machine, new: Machine, edits: Sequence[Edited], verdict: Verdict) -> Iterator[str]:
-    """Yield the new and changed actions that never fire, and their new ``when`` blocks that no step enters."""
-    if not verdict.coverage.complete:
-        return
-    has_same_parameters = is_same_scope(old, new)
-    changes = {each.name: each.change for each in edits if each.kind == "action"}
-    edited = [each for each in new.actions if each.name in changes]
-    has_any_fired = any(verdict.coverage.actions[each.name] for each in edited)
-    for action in edited:
-        # Other sizes change the text of an action too.
-        is_proposed = has_same_parameters or changes[action.name] == "added"
-        is_excused = not action.must_fire and (has_any_fired or not has_same_parameters)
-        if is_proposed and not is_excused and not verdict.coverage.actions[action.name]:
-            yield action.name
-    if verdict.audit.never_entered:
-        added = _added_blocks(old, new, edited)
-        yield from (f"the when block at {at}" for at in verdict.audit.never_entered if at in added)
-
-
-def _added_blocks(old: Machine, new: Machine, edited: Sequence[Action]) -> set[Location]:
-    """Return where ``edited`` have ``when`` blocks that ``old`` lacks. An edited copy has its blocks on other lines."""
-    old_blocks = _block_texts(old, old.actions)
-    old_texts = set(old_blocks.values())
-    return {at for at, text in _block_texts(new, edited).items() if at not in old_blocks and text not in old_texts}
-
-
-def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, frozenset[tuple[str, ...]]]:
-    """Return the conditions and the writes of each ``when`` block, as they are listed."""
-    wording = HelperWording(machine, constructs=True)
-    texts: dict[Location, set[tuple[str, ...]]] = defaultdict(set)
-    for action in actions:
-        for block in action.blocks:
-            texts[block.at].add((action.name, *(wording.text(condition, {}) for condition in block.conditions)))
-            for update in action.updates:
-                if any(part is block.conditions[-1] for part in walk(update.condition, update.value)):
-                    operands = (wording.text(part, {}) for part in (*update.indices, update.value))
-                    texts[block.at].add((update.variable.name, "+=" if update.adds else "=", *operands))
-    return {at: frozenset(lines) for at, lines in texts.items()}
 
 
 def warnings_of_both(old: Verdict, new: Verdict) -> list[Diagnostic]:

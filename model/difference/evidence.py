@@ -7,6 +7,10 @@ For a change that limits restarts, an answer has:
     Only the old spec allows a run of 4 steps, ending with restart(job1)       an `Inclusion`
     In the new spec, at step 4, restart(job1) is blocked by restarts = 1       its `Parting`
     in one run, at most: restart   no limit -> 1                               `MostCalls`
+
+These are plain records. `declarations`, `inclusion`, `parting` and `costs` compute them, and `gangproof.designs.diff`
+prints them. Users can read them from the result of `diff`, so a field must keep its name, and a new one needs a
+default.
 """
 
 from __future__ import annotations
@@ -20,8 +24,6 @@ from model.results.doubts import ResultCode
 from model.results.outcome import Outcome
 from model.results.trace import Trace, in_steps
 
-SLIP: Final = "a spec has a likely slip"
-"""Why an `Inclusion` is UNKNOWN if no differing run was found, but one of the specs has warnings."""
 NO_EFFECT: Final = Diagnostic.note(
     ResultCode.NO_EFFECT, "The change has no effect at these sizes, so it was not tested"
 )
@@ -84,6 +86,8 @@ class Inclusion:
     why: str = ""
     parting: Parting | None = None
     """The parts of ``why``, for a trace."""
+    is_due_to_warning: bool = False
+    """Whether it is UNKNOWN although the search was complete, because a spec may not mean what it says."""
 
     @property
     def summary(self) -> str:

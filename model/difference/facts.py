@@ -1,4 +1,18 @@
-"""What can be true of a change at one set of values. An answer about many sets follows from a `Tally` of these."""
+"""Describes what a change of a spec does at one *set* of parameter values, as a collection of small facts.
+
+A diff may cover thousands of sets, and we cannot keep a full result for each. So each set is reduced to facts:
+
+    quota=1   Fact(BOTH), Fact(STILL, "gangs_start"), Fact(HOLDS, "quota_is_kept")
+    quota=2   Fact(BOTH), Fact(HEALED, "gangs_start"), Fact(BROKE, "quota_is_kept"), ...
+
+A `Tally` counts the sets with each fact, keeps an example of each, and derives the answer from those.
+
+There are two routes to the same facts. `facts_of` reads them from a *plain diff*, the `Difference` at one set.
+`over_ranges.symbolic` computes them for many sets at once, with decision diagrams. The two are compared at a few sets.
+So a new kind needs code in both, or else an entry in `_INEXACT` of `over_ranges.survey`.
+
+A property's *statement* is its formula. VACUOUS means that it checks nothing, as when its trigger never occurs.
+"""
 
 from __future__ import annotations
 
@@ -118,16 +132,22 @@ def facts_of_one_spec(only: FactKind, found: Difference) -> Iterator[Fact]:
     """Yield the facts of a set that ``only`` one spec accepts, which was compared with itself."""
     yield Fact(only)
     for name in found.still_violated:
-        yield from (Fact(FAULT_OF[only]), Fact(FAULT_OF[only], name))
+        yield Fact(FAULT_OF[only])
+        yield Fact(FAULT_OF[only], name)
 
 
 def _of_verdicts(change: PropertyChange) -> Iterator[FactKind]:
-    old, new = (None if result is None else bare_outcome(result) for result in (change.old, change.new))
-    if new is Outcome.HOLDS or new is Outcome.VACUOUS:
-        yield FactKind(new.value)
+    """Yield the facts that follow from the two verdicts. An outcome is None for a spec that lacks the property."""
+    old = None if change.old is None else bare_outcome(change.old)
+    new = None if change.new is None else bare_outcome(change.new)
+    if new is Outcome.HOLDS:
+        yield FactKind.HOLDS
+    elif new is Outcome.VACUOUS:
+        yield FactKind.VACUOUS
     became_vacuous = old in (Outcome.HOLDS, Outcome.VIOLATED) and _is_untested(change.new)
     if became_vacuous:
         yield FactKind.BECAME_VACUOUS
+
     if Outcome.UNKNOWN in (old, new):
         yield FactKind.UNKNOWN
     elif old is Outcome.VIOLATED and new is Outcome.VIOLATED:
@@ -149,6 +169,7 @@ def _is_untested(result: PropertyVerdict | None) -> bool:
 
 
 def _of_statements(change: PropertyChange) -> Iterator[FactKind]:
+    """Yield the facts about which statement of the property the new spec violates."""
     own_statement = change.as_stated
     if own_statement is not None and own_statement.outcome is Outcome.VIOLATED:
         yield FactKind.VIOLATED_AS_STATED
@@ -161,6 +182,7 @@ def _of_statements(change: PropertyChange) -> Iterator[FactKind]:
 
 
 def _of_outcome(change: PropertyChange) -> Iterator[FactKind]:
+    """Yield the facts about a property that keeps the diff from passing, although it has not broken."""
     if change.counts_as is Outcome.UNKNOWN and change.trend is None:
         yield FactKind.UNDECIDED
     elif change.counts_as is Outcome.VACUOUS:
@@ -172,6 +194,7 @@ def _of_outcome(change: PropertyChange) -> Iterator[FactKind]:
 
 
 def _of_runs(found: Difference) -> Iterator[Fact]:
+    """Yield the facts about runs and actions that only one spec has. They are a cost only if the old spec was right."""
     loses_run = found.only_old is not None and found.only_old.trace is not None
     gains_run = found.only_new.trace is not None
     if loses_run:
@@ -185,4 +208,5 @@ def _of_runs(found: Difference) -> Iterator[Fact]:
         yield Fact(FactKind.LOSES_RUN)
     if gains_run:
         yield Fact(FactKind.GAINS_RUN)
-    yield from (Fact(FactKind.LOSES_ACTION, name) for name in found.old.coverage.fired - found.new.coverage.fired)
+    for action in found.old.coverage.fired - found.new.coverage.fired:
+        yield Fact(FactKind.LOSES_ACTION, action)

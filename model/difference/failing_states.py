@@ -1,8 +1,22 @@
-"""Says in which states of one spec a property has failed, for every kind of property but liveness."""
+"""Marks the states of one spec in which a property has failed, for every kind of property but liveness.
+
+`safety` compares the failing runs of an old and a new spec, and should not care about the kind of the property. So each
+kind is turned into the same thing here, a mask with one Boolean for each state of the explored graph:
+
+    an invariant         the states in which it is false
+    `always_possible`    the states from which its goal cannot be reached
+    `deadlock_free`      the states without a step that are no intended end
+    a step property,     one extra state, to which each violating step is redirected
+    or an invalid step
+
+A `Side` is the explored graph of one spec. An *instance* is an action with its arguments. An *event* is what the
+compiled spec reports, such as the violation of one property.
+"""
 
 from __future__ import annotations
 
 import functools
+import itertools
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -15,23 +29,26 @@ from model.lowering.lower import Event, EventKind, LoweredInstance, Program
 from model.results.node import Node
 
 _FAULTS: Final = (EventKind.RANGE, EventKind.WRITE)
-_WORD: Final = 64
+"""The invalid steps: a value leaves its range, or two writes clash. Such a step has no edge in the graph."""
+_CONDITIONS_PER_PASS: Final = 64
+"""One pass over the states evaluates as many conditions as a machine word has bits."""
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, kw_only=True)
 class FailingStates:
-    """A run of ``side`` ends at its first state that has ``failed``, or that is ``stuck``.
-
-    After a state that is ``lost``, a run may go on, but it cannot end well. ``blames_a_step`` says that the last step
-    of a failing run is at fault. In a deadlock, the fault usually lies further back.
-    """
+    """The states of ``side``, by what they mean for one property."""
 
     side: Side
     failed: Mask
+    """A run ends at the first of these, with a violation."""
     lost: Mask
+    """A run may go on from these, but it cannot end well. They are more than ``failed`` only for a deadlock."""
     stuck: Mask
+    """These have no step, and are no intended end."""
     terminal: Mask
+    """The intended ends."""
     blames_a_step: bool
+    """Whether the last step of a failing run is at fault. In a deadlock, the fault usually lies further back."""
 
     @functools.cached_property
     def sound(self) -> Mask:
@@ -43,20 +60,24 @@ class FailingStates:
         """The states from which no run succeeds, for each of two meanings of success.
 
         One is to become `sound`. The other is never to fail, which is all that a service may be able to do.
+        `over_ranges.prospects` must use the same two.
         """
-        side, unfailed = self.side, ~self.failed
-        graph = ending_at(side.graph, self.failed)
-        good_ends = self.sound | (self.terminal & unfailed) | _endless(side, unfailed)
-        return ~reaching(graph, self.sound, side.budget), ~reaching(graph, good_ends, side.budget)
+        budget = self.side.budget
+        unfailed = ~self.failed
+        until_failure = ending_at(self.side.graph, self.failed)
+        good_ends = self.sound | (self.terminal & unfailed) | _endless(self.side, unfailed)
+        return ~reaching(until_failure, self.sound, budget), ~reaching(until_failure, good_ends, budget)
 
     @functools.cached_property
     def breaking_actions(self) -> frozenset[str]:
         """The actions whose step can be the first to fail."""
         side = self.side
         graph = ending_at(side.graph, self.failed)
-        edges, _ = leaving(graph, np.flatnonzero(reached(graph, mask_of(side.starts, len(self.failed)), side.budget)))
-        instances = np.unique(graph.instances[edges[self.failed[graph.targets[edges]]]])
-        return frozenset(side.semantics.instances[number].action.name for number in instances.tolist())
+        reachable = reached(graph, mask_of(side.starts, len(self.failed)), side.budget)
+        edges, _ = leaving(graph, np.flatnonzero(reachable))
+        failing_edges = edges[self.failed[graph.targets[edges]]]
+        instances = np.unique(graph.instances[failing_edges]).tolist()
+        return frozenset(side.semantics.instances[number].action.name for number in instances)
 
 
 def failing_states(side: Side, name: str) -> FailingStates:
@@ -64,21 +85,34 @@ def failing_states(side: Side, name: str) -> FailingStates:
     program = side.explored.program
     terminal = side.where(program.terminal)
     stuck = (side.graph.degrees == 0) & ~terminal
-    if (goal := dict(program.possible).get(name)) is not None:
+    states_of_side = functools.partial(FailingStates, side=side, stuck=stuck, terminal=terminal)
+
+    goal = dict(program.possible).get(name)
+    if goal is not None:
         failed = ~reaching(side.graph, side.where(goal), side.budget)
-        return FailingStates(side, failed, failed, stuck, terminal, blames_a_step=False)
+        return states_of_side(failed=failed, lost=failed, blames_a_step=False)
+
     event = next(event for event in program.events if event.name == name and event.is_violation)
     if event.kind is EventKind.ALWAYS:
-        failed = side.where(dict(program.state_events)[program.events.index(event)])
-        return FailingStates(side, failed, failed, stuck, terminal, blames_a_step=True)
+        is_violated = dict(program.state_events)[program.events.index(event)]
+        failed = side.where(is_violated)
+        return states_of_side(failed=failed, lost=failed, blames_a_step=True)
+
     if event.kind is EventKind.DEADLOCK:
-        # A state with a faulty step has another property's fault.
-        faults = [_condition(program, call, fault) for call in program.instances for fault in _faults(side)]
-        failed = stuck & ~side.where(program.graph.either(faults))
-        return FailingStates(side, failed, ~_can_end_well(side, failed, terminal), stuck, terminal, blames_a_step=False)
-    failed = mask_of(np.array([len(stuck)]), len(stuck) + 1)
-    stuck, terminal = np.append(stuck, False), np.append(terminal, False)
-    return FailingStates(_with_failed_state(side, event), failed, failed, stuck, terminal, blames_a_step=True)
+        # A state whose only steps are invalid has no edge either, but it has another property's fault.
+        invalid = [_condition(program, instance, fault) for instance in program.instances for fault in _faults(side)]
+        failed = stuck & ~side.where(program.graph.either(invalid))
+        return states_of_side(failed=failed, lost=~_can_end_well(side, failed, terminal), blames_a_step=False)
+
+    only_extra_state = np.append(np.zeros_like(stuck), True)
+    return FailingStates(
+        side=_with_failed_state(side, event),
+        failed=only_extra_state,
+        lost=only_extra_state,
+        stuck=np.append(stuck, False),
+        terminal=np.append(terminal, False),
+        blames_a_step=True,
+    )
 
 
 def _faults(side: Side) -> list[Event]:
@@ -88,8 +122,8 @@ def _faults(side: Side) -> list[Event]:
 
 def _can_end_well(side: Side, failed: Mask, terminal: Mask) -> Mask:
     """A run ends well if it reaches its intended end or leaves all failures behind. A service runs for ever."""
-    graph, budget = side.graph, side.budget
-    return reaching(graph, terminal | ~reaching(graph, failed, budget) | _endless(side, ~failed), budget)
+    beyond_failures = ~reaching(side.graph, failed, side.budget)
+    return reaching(side.graph, terminal | beyond_failures | _endless(side, ~failed), side.budget)
 
 
 def _endless(side: Side, inside: Mask) -> Mask:
@@ -100,27 +134,39 @@ def _endless(side: Side, inside: Mask) -> Mask:
 
 
 def _condition(program: Program, instance: LoweredInstance, event: Event) -> Node:
-    """The condition under which the step of ``instance`` is possible and has the ``event``."""
-    graph, clash, overflow = program.graph, instance.write_fault, instance.range_fault
+    """The condition under which the step of ``instance`` is enabled and has the ``event``.
+
+    As in the explorer, a clash of writes hides a value out of range, and either hides a violated step property.
+    """
+    logic = program.graph  # builds conditions; it is not the graph of states
+    guards = instance.conjuncts
+    clash = instance.write_fault
+    overflow = instance.range_fault
     if event.kind is EventKind.WRITE:
-        return graph.both([*instance.conjuncts, clash])
+        return logic.both([*guards, clash])
     if event.kind is EventKind.RANGE:
-        return graph.both([*instance.conjuncts, graph.no(clash), overflow])
-    violated = dict(instance.events).get(program.events.index(event), graph.false)
-    return graph.both([*instance.conjuncts, graph.no(clash), graph.no(overflow), violated])
+        return logic.both([*guards, logic.no(clash), overflow])
+    violated = dict(instance.events).get(program.events.index(event), logic.false)
+    return logic.both([*guards, logic.no(clash), logic.no(overflow), violated])
 
 
 def _with_failed_state(side: Side, event: Event) -> Side:
     """Return ``side`` with one more state, to which each step with the ``event`` leads."""
-    count, instance_count = side.steps.count, len(side.semantics.instances)
+    state_count = side.steps.count
+    failed_state = state_count
     failing_sources, failing_instances = _steps_with(side, event)
-    sources, targets, instances = side.leaving(np.arange(count))
-    kept = ~np.isin(sources * instance_count + instances, failing_sources * instance_count + failing_instances)
+
+    # Remove the edges of those steps. One number identifies a step by its source and its instance.
+    sources, targets, instances = side.leaving(np.arange(state_count))
+    radix = len(side.semantics.instances)
+    kept = ~np.isin(sources * radix + instances, failing_sources * radix + failing_instances)
+
     sources = np.concatenate([sources[kept], failing_sources])
-    targets = np.concatenate([targets[kept], np.full(len(failing_sources), count)])
+    targets = np.concatenate([targets[kept], np.full(len(failing_sources), failed_state)])
     instances = np.concatenate([instances[kept], failing_instances])
-    order = np.argsort(sources, kind="stable")
-    graph = graph_of(np.bincount(sources, minlength=count + 1), targets[order], instances[order])
+    by_source = np.argsort(sources, kind="stable")
+    degrees = np.bincount(sources, minlength=state_count + 1)
+    graph = graph_of(degrees, targets[by_source], instances[by_source])
     return replace(side, graph=graph, classes=np.append(side.classes, np.int32(FAILED)))
 
 
@@ -128,11 +174,13 @@ def _steps_with(side: Side, event: Event) -> tuple[Numbers, Numbers]:
     """Return the source and the instance of each step that has the ``event``."""
     program = side.explored.program
     conditions = {instance.number: _condition(program, instance, event) for instance in program.instances}
-    numbers = [number for number, condition in conditions.items() if condition is not program.graph.false]
-    sources = []
-    for first in range(0, len(numbers), _WORD):
-        some = numbers[first : first + _WORD]
-        bits = side.steps.bits([conditions[number] for number in some], side.budget)
+    instances = [number for number, condition in conditions.items() if condition is not program.graph.false]
+    sources_by_instance = []
+    for batch in itertools.batched(instances, _CONDITIONS_PER_PASS, strict=False):
+        bits = side.steps.bits([conditions[number] for number in batch], side.budget)  # a word for each state
         states = np.flatnonzero(bits)
-        sources += [states[bits[states] >> bit & 1 != 0] for bit in range(len(some))]
-    return np.concatenate(sources), np.repeat(numbers, list(map(len, sources)))
+        for bit in range(len(batch)):
+            has_event = (bits[states] >> bit) & 1 != 0
+            sources_by_instance.append(states[has_event])
+    counts = [len(sources) for sources in sources_by_instance]
+    return np.concatenate(sources_by_instance), np.repeat(instances, counts)

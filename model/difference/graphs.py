@@ -1,9 +1,22 @@
-"""Reachability in a `Graph`, on arrays of Booleans. The explorer's kernels do the work."""
+"""Reachability and shortest paths in a graph of states, for comparing two specs.
+
+A graph may have millions of nodes, so nothing here loops over them in Python. A set of nodes is a `Mask`, an array with
+a Boolean for each node, and the explorer's compiled kernels do the work. For example, the nodes from which a run can
+fail before it reaches an intended end are:
+
+    reaching(ending_at(graph, terminal), failed, budget)
+
+A `Graph` lists its edges node by node. An edge is a position in ``graph.targets`` and in ``graph.instances``, which has
+the action and the arguments of its step as a number. ``graph.spans`` packs the first edge of each node and the number
+of its edges into one integer.
+
+The kernels take bytes, so a mask is passed as a view. A function with a ``budget`` may raise OutOfBudget.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -35,10 +48,11 @@ class GraphPath:
 
 
 def graph_of(degrees: Numbers, targets: NDArray[Any], instances: NDArray[Any]) -> Graph:
-    """Return the graph whose edges are listed node by node."""
-    spans = (np.cumsum(degrees) - degrees) << DEGREE_BITS | degrees
-    whole = np.array([[0, len(degrees)]], np.int64)
-    return Graph(spans, targets.astype(np.int32, copy=False), instances.astype(np.uint32, copy=False), whole)
+    """Return the graph whose edges are listed node by node. ``degrees`` has the number of edges of each node."""
+    first_edges = np.cumsum(degrees) - degrees
+    spans = (first_edges << DEGREE_BITS) | degrees
+    all_nodes = np.array([[0, len(degrees)]], np.int64)  # the explorer's own graphs have several ranges of nodes
+    return Graph(spans, targets.astype(np.int32, copy=False), instances.astype(np.uint32, copy=False), all_nodes)
 
 
 def leaving(graph: Graph, nodes: Numbers) -> tuple[Numbers, Numbers]:
@@ -60,35 +74,53 @@ def mask_of(nodes: Numbers, count: int) -> Mask:
 
 
 def reached(graph: Graph, starts: Mask, budget: Budget) -> Mask:
-    """Return the nodes that a path from one of the ``starts`` reaches."""
+    """Return the nodes that a path from one of the ``starts`` reaches, including those."""
     budget.check_time()
-    return graph.reachable(starts.view(np.uint8), np.ones(len(starts), np.uint8), budget).view(np.bool_)
+    through_any_node = np.ones(len(starts), np.uint8)
+    return graph.reachable(starts.view(np.uint8), through_any_node, budget).view(np.bool_)
 
 
 def reaching(graph: Graph, goals: Mask, budget: Budget) -> Mask:
-    """Return the nodes from which a path reaches one of the ``goals``."""
-    found = goals.copy()
-    if found.any():
-        graph.spread_back(graph.components((~goals).view(np.uint8), budget.part()), found.view(np.uint8))
-    return found
+    """Return the nodes from which a path reaches one of the ``goals``, including those."""
+    marked = goals.copy()
+    if marked.any():
+        # The graph has no reverse edges. So the marks are spread, in place, over its strongly connected components.
+        components = graph.components((~goals).view(np.uint8), budget.part())
+        graph.spread_back(components, marked.view(np.uint8))
+    return marked
+
+
+class _Arrivals(NamedTuple):
+    """How a breadth-first search has reached each node of one level."""
+
+    edges: Numbers
+    parents: Numbers
+    """The position of the edge's source in the level before."""
 
 
 def shortest_path(graph: Graph, starts: Numbers, goals: Mask) -> GraphPath:
-    """Return a shortest path from one of the ``starts`` to one of the ``goals``. There must be one."""
+    """Return a shortest path from one of the ``starts`` to one of the ``goals``. There must be one.
+
+    Of equally short paths, it is the one with the earliest edges, so that an answer does not vary.
+    """
     is_seen = mask_of(starts, len(goals))
-    arrivals: list[tuple[Numbers, Numbers]] = []  # for each node of a level, its edge, and its parent in the one before
-    level = starts
-    while not goals[level].any():
-        assert len(level), "no goal is reachable"
-        edges, parents = leaving(graph, level)
-        fresh = np.flatnonzero(~is_seen[graph.targets[edges]])
-        fresh = fresh[np.sort(np.unique(graph.targets[edges[fresh]], return_index=True)[1])]
-        arrivals.append((edges[fresh], parents[fresh]))
-        level = graph.targets[edges[fresh]].astype(np.int64)
-        is_seen[level] = True
-    position = int(np.argmax(goals[level]))
-    end, backwards = int(level[position]), []
-    for edges, parents in reversed(arrivals):
-        backwards.append(int(edges[position]))
-        position = int(parents[position])
+    levels: list[_Arrivals] = []
+    nodes = starts
+    while not goals[nodes].any():
+        assert len(nodes), "no goal is reachable"
+        edges, parents = leaving(graph, nodes)
+        targets = graph.targets[edges]
+        to_unseen = np.flatnonzero(~is_seen[targets])
+        _, first_for_each_target = np.unique(targets[to_unseen], return_index=True)
+        kept = to_unseen[np.sort(first_for_each_target)]
+        levels.append(_Arrivals(edges[kept], parents[kept]))
+        nodes = targets[kept].astype(np.int64)
+        is_seen[nodes] = True
+
+    position = int(np.argmax(goals[nodes]))  # of the first goal
+    end = int(nodes[position])
+    backwards = []
+    for level in reversed(levels):
+        backwards.append(int(level.edges[position]))
+        position = int(level.parents[position])
     return GraphPath(int(starts[position]), tuple(reversed(backwards)), end)

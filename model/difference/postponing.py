@@ -1,17 +1,26 @@
-"""Shows that a change only lets calls happen earlier, in runs that would fail anyway.
+"""Shows that a change of a spec only lets calls happen earlier, in runs that would fail anyway.
 
-If the new spec launches an instance before its gang is admitted, every failing run with an early launch is new. But the
-old spec fails on the same calls if it puts off the launch until it allows it, so the change is not at fault. A call is
-never taken earlier than in the leader's run: that order may be just what a partial repair still allows.
+Suppose that both specs can exceed a quota, and that the new one may launch an instance before its gang is admitted:
+
+    new spec, the *leader*     launch(a)     admit(a)               admit(b)   the quota is exceeded
+    old spec, the *follower*   (postponed)   admit(a), launch(a)    admit(b)   the quota is exceeded
+
+Every failing run with an early launch is new. But the old spec fails on the same calls if it puts off the launch until
+it allows it, so the change is not at fault. We search over triples: a state of the leader, a state of the follower, and
+the calls that the follower has postponed. The answer is yes if the follower can fail wherever the leader does.
+
+A call is never taken earlier than in the leader's run: that order may be just what a partial repair still allows.
 Nor is it taken more often: that three launches exceed the old spec's quota is no excuse for a failure after one.
+
+A wrong yes would pass a harmful change, whereas a no only leaves the answer open. So every limit here gives no.
 """
 
 from __future__ import annotations
 
 import functools
 from collections import deque
-from collections.abc import Iterable
-from typing import Final
+from collections.abc import Collection, Iterable
+from typing import Final, NamedTuple
 
 import numpy as np
 
@@ -28,47 +37,65 @@ type _Calls = tuple[int, ...]
 """The sorted labels of postponed calls, each as often as it was postponed."""
 
 
+class _Triple(NamedTuple):
+    leader_state: int
+    follower_state: int
+    postponed: _Calls
+
+
 def fails_anyway(
     leader: FailingStates, follower: FailingStates, starts: Iterable[tuple[int, int]], can_fail: Mask, judged: Mask
 ) -> bool:
     """Return whether the follower is known to fail in each failing run of the leader from the pairs ``starts``.
 
-    The follower catches up if postponed calls take it to the leader's state. If that is among the ``judged`` states,
-    the runs from there need no search.
+    Both masks are over the leader's states. Only those that ``can_fail`` are searched. The follower catches up if
+    postponed calls take it to a state like the leader's. If that is among the ``judged`` ones, the caller has already
+    compared the runs from there.
     """
-    own, theirs = _Steps(leader), _Steps(follower)
-    partners = leader.side.partners_in(follower.side)
-    seen: set[tuple[int, int, _Calls]] = {(state, other, ()) for state, other in starts}
+    leader_steps = _Steps(leader)
+    follower_steps = _Steps(follower)
+    partners = leader.side.partners_in(follower.side)  # for each state, one that looks the same
+    seen = {_Triple(leader_state, follower_state, ()) for leader_state, follower_state in starts}
     waiting = list(seen)
-    while waiting and len(seen) + theirs.work <= _MAX_WORK:
+    while waiting and len(seen) + follower_steps.work <= _MAX_WORK:
         leader.side.budget.check_time()
-        state, before, earlier = waiting.pop()
-        for call, target in own.leaving(state):
+        here = waiting.pop()
+        for call, target in leader_steps.leaving(here.leader_state):
             if not can_fail[target]:
                 continue
-            other, postponed = theirs.after(before, earlier, call)
-            reached = theirs.reached(other, postponed)
-            if reached is None:
+            after = _Triple(target, *follower_steps.after(here.follower_state, here.postponed, call))
+            prospect = follower_steps.with_postponed(after.follower_state, after.postponed)
+            if prospect.can_fail:  # so every run that goes on from here fails anyway
                 continue
-            if partners[target] in reached:
-                other, postponed = int(partners[target]), ()
+            if partners[target] in prospect.states:  # it catches up
                 if judged[target]:
                     continue
+                after = _Triple(target, int(partners[target]), postponed=())
             if leader.failed[target]:
                 return False
-            if (target, other, postponed) not in seen:
-                seen.add((target, other, postponed))
-                waiting.append((target, other, postponed))
+            if after not in seen:
+                seen.add(after)
+                waiting.append(after)
     return not waiting
 
 
+class _Prospect(NamedTuple):
+    """Where some of the postponed calls can take the follower. If it ``can_fail``, the states do not matter."""
+
+    can_fail: bool
+    states: Collection[int] = ()
+
+
 class _Steps:
+    """The graph of one spec, for a search that looks at one state at a time. A call is its label in `Side.labels`."""
+
     def __init__(self, states: FailingStates) -> None:
         self._side: Final = states.side
         self._failed: Final = states.failed
         self.leaving: Final = functools.cache(self._leaving)
-        self.reached: Final = functools.cache(self._reached)
+        self.with_postponed: Final = functools.cache(self._with_postponed)
         self.work = 0
+        """The states that `with_postponed` has visited so far."""
 
     def _leaving(self, state: int) -> list[tuple[int, int]]:
         """The label and the target of each step."""
@@ -76,8 +103,8 @@ class _Steps:
         return list(zip(self._side.labels[instances].tolist(), targets.tolist(), strict=True))
 
     def after(self, state: int, postponed: _Calls, call: int) -> tuple[int, _Calls]:
-        """Take ``call``, or else postpone it."""
-        if call == SILENT:
+        """Take ``call``, or else postpone it. Return the state, and the calls that are then postponed."""
+        if call == SILENT:  # an action that this spec lacks
             return state, postponed
         targets = dict(self.leaving(state))
         if call in targets:
@@ -86,20 +113,21 @@ class _Steps:
             return state, postponed
         return state, tuple(sorted((*postponed, call)))
 
-    def _reached(self, start: int, postponed: _Calls) -> set[int] | None:
-        """The states that some of the ``postponed`` calls lead to, or None if they can lead to a failure.
+    def _with_postponed(self, start: int, postponed: _Calls) -> _Prospect:
+        """Take some of the ``postponed`` calls, in any order.
 
         Only one shortest way to each state is continued. That may miss a state, which at worst leaves the answer open.
         """
-        found, waiting = {start}, deque([(start, postponed)])
+        reached = {start}
+        waiting = deque([(start, postponed)])
         while waiting:
             state, calls = waiting.popleft()
             self.work += 1
             if self._failed[state]:
-                return None
+                return _Prospect(can_fail=True)
             for call, target in self.leaving(state):
-                if call in calls and target not in found:
-                    found.add(target)
-                    place = calls.index(call)
-                    waiting.append((target, calls[:place] + calls[place + 1 :]))
-        return found
+                if call in calls and target not in reached:
+                    reached.add(target)
+                    position = calls.index(call)
+                    waiting.append((target, calls[:position] + calls[position + 1 :]))
+        return _Prospect(can_fail=False, states=reached)

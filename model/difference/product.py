@@ -1,21 +1,32 @@
-"""The graph of all runs of the leader, each with what the follower does on the same calls.
+"""Builds the graph of all runs of one spec, the *leader*, with what another, the *follower*, does on the same calls.
 
-A change often alters what a call does, so only the calls are compared here. An action that one spec lacks is silent.
-If the follower refuses a call, the edge is marked, and the follower goes on from a state that looks like the leader's.
+If an old and a new spec both violate a property, `safety` and `liveness` search this graph for a failure that only one
+of them has. A node pairs a state of the leader with the set of states that the follower can be in by then:
+
+    (0, {0}) --submit(a)--> (1, {1}) --launch(a)--> (2, {5}) --admit(a)--> (3, {6, 7})
+                                       refused
+
+A change often alters what a call does, so only the calls are compared here. An action that one spec lacks is *silent*:
+the other need not take it. If the follower refuses a call, the edge is marked, and the follower goes on from a state
+that looks like the leader's, if it has one. So the graph has every run of the leader, and not only the shared ones.
+
+A set of states is one integer: the state itself if it has one member, and otherwise negative; see `pairs`.
 """
 
 from __future__ import annotations
 
 import functools
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 
 from model.difference.graphs import GraphPath, Mask, graph_of, mask_of
 from model.difference.pairs import EMPTY, ClosestFollower, Pairs
-from model.difference.sides import CHUNK, CheckLimits, Side, labels_of
+from model.difference.sides import CHUNK, CallNumbering, CheckLimits, Side
 from model.explore.graph import Graph
+from model.explore.search.budget import Budget
 from model.explore.traces.steps import Numbers
 from model.language import Action
 from model.results.trace import Trace
@@ -26,63 +37,100 @@ _BYTES_PER_EDGE: Final = 40
 
 def labelled_by_calls(old: Side, new: Side) -> tuple[Side, Side]:
     """Return both sides with labels that cover the arguments and choices that an action has in both."""
-    theirs = {action.name: action for action in new.semantics.machine.actions}
-    common = {a.name: _common(a, theirs[a.name]) for a in old.semantics.machine.actions if a.name in theirs}
-    known: dict[object, int] = {}
-    old_labels = labels_of(old.semantics, {name: [at for at, _ in places] for name, places in common.items()}, known)
-    new_labels = labels_of(new.semantics, {name: [at for _, at in places] for name, places in common.items()}, known)
-    return replace(old, labels=old_labels), replace(new, labels=new_labels)
+    new_actions = {action.name: action for action in new.semantics.machine.actions}
+    compared_in_old = {}
+    compared_in_new = {}
+    for action in old.semantics.machine.actions:
+        if action.name in new_actions:
+            positions = _corresponding_symbols(action, new_actions[action.name])
+            compared_in_old[action.name] = [in_old for in_old, _ in positions]
+            compared_in_new[action.name] = [in_new for _, in_new in positions]
+    numbering = CallNumbering()
+    return (
+        replace(old, labels=numbering.labels_of(old.semantics, compared_in_old)),
+        replace(new, labels=numbering.labels_of(new.semantics, compared_in_new)),
+    )
 
 
-def _common(old: Action, new: Action) -> list[tuple[int, int]]:
-    """Symbols correspond by position if there are equally many, and otherwise by name."""
+def _corresponding_symbols(old: Action, new: Action) -> list[tuple[int, int]]:
+    """Pair the positions of the parameters and choices: in order if there are equally many, and otherwise by name."""
     if (len(old.parameters), len(old.choices)) == (len(new.parameters), len(new.choices)):
         return [(position, position) for position in range(len(old.symbols))]
     places = {symbol.name: position for position, symbol in enumerate(new.symbols)}
     return [(position, places[symbol.name]) for position, symbol in enumerate(old.symbols) if symbol.name in places]
 
 
-class ProductGraph:
-    """Node i of ``graph`` is the pair of the leader's state ``states[i]`` and the follower's set ``sets[i]``.
+class _Edges(NamedTuple):
+    """The edges from the first nodes of a product, node by node."""
 
-    The follower refuses the edges ``refused``, which leave the nodes ``refusing``. Specs whose states drift apart can
-    have very many pairs. Beyond ``max_pairs`` or the budget of memory, the last nodes get no edges. The graph is then
-    not ``complete``, and ``limit`` says why.
+    degrees: Numbers
+    """The number of edges of each of those nodes. The other arrays have an entry for each edge."""
+    targets: NDArray[np.int32]
+    instances: NDArray[np.uint32]
+    is_refused: Mask
+    limit: str
+    """The limit that has ended the search, if one has."""
+
+
+def _explore(pairs: Pairs, partners: Numbers, budget: Budget, max_pairs: int, check: CheckLimits) -> _Edges:
+    """Expand all ``pairs``, and add their targets. ``partners`` has the follower's state after a refusal."""
+    degrees = []
+    targets = []
+    instances = []
+    refusals = []
+    edge_count = 0
+    limit = ""
+    for steps in pairs.expanded():
+        check(0)  # only the time, because too many pairs just end the graph
+        is_refused = steps.sets_after == EMPTY
+        sets_after = np.where(is_refused, partners[steps.targets], steps.sets_after)  # no partner, -1, is EMPTY too
+        degrees.append(np.bincount(steps.positions, minlength=len(steps.sets)))
+        targets.append(pairs.add(steps.targets, sets_after).astype(np.int32))
+        instances.append(steps.instances.astype(np.uint32))
+        refusals.append(is_refused)
+        edge_count += len(steps.targets)
+        if pairs.count > max_pairs:
+            limit = f"there are more than {max_pairs:,} pairs of states"
+            break
+        if not budget.has(pairs.memory + edge_count * _BYTES_PER_EDGE):
+            limit = f"memory ran out after {pairs.count:,} pairs of states"
+            break
+    return _Edges(
+        np.concatenate(degrees), np.concatenate(targets), np.concatenate(instances), np.concatenate(refusals), limit
+    )
+
+
+class ProductGraph:
+    """The product of ``leader`` and ``other``. A `Mask` of nodes or of states has a Boolean for each.
+
+    Specs whose states drift apart can have very many pairs. Beyond ``max_pairs`` or the budget of memory, the last
+    nodes get no edges. A fault that is found is then still one, but to find none proves nothing.
     """
 
-    def __init__(self, leader: Side, side: Side, max_pairs: int, check: CheckLimits) -> None:
+    def __init__(self, leader: Side, other: Side, max_pairs: int, check: CheckLimits) -> None:
         self.leader: Final = leader
-        self.follower: Final = ClosestFollower(side)
+        self.follower: Final = ClosestFollower(other)
         self.budget: Final = leader.budget
-        partners = leader.partners_in(side)
         pairs = Pairs(leader, self.follower)
         self.starts: Final = pairs.add(leader.starts, self.follower.start(leader.classes[leader.starts]))
-        degrees, targets, instances, is_refused = [], [], [], []
-        edge_count, limit = 0, ""
-        for steps in pairs.expanded():
-            check(0)
-            is_refused.append(steps.sets_after == EMPTY)
-            sets = np.where(is_refused[-1], partners[steps.targets], steps.sets_after)
-            targets.append(pairs.add(steps.targets, sets).astype(np.int32))
-            instances.append(steps.instances.astype(np.uint32))
-            degrees.append(np.bincount(steps.positions, minlength=len(steps.sets)))
-            edge_count += len(steps.targets)
-            if pairs.count > max_pairs:
-                limit = f"there are more than {max_pairs:,} pairs of states"
-            elif not self.budget.has(pairs.memory + edge_count * _BYTES_PER_EDGE):
-                limit = f"memory ran out after {pairs.count:,} pairs of states"
-            if limit:
-                break
+        edges = _explore(pairs, leader.partners_in(other), self.budget, max_pairs, check)
+
         self.count: Final = pairs.count
-        unexpanded = np.zeros(self.count - sum(map(len, degrees)), np.int64)
-        self.complete: Final = not len(unexpanded)
-        self.limit: Final = "" if self.complete else limit
         self.states: Final[Numbers] = np.concatenate([states for states, _ in pairs.added])
+        """The leader's state at each node."""
         self.sets: Final[Numbers] = np.concatenate([sets for _, sets in pairs.added])
-        all_degrees = np.concatenate([*degrees, unexpanded])
-        self.graph: Final = graph_of(all_degrees, np.concatenate(targets), np.concatenate(instances))
-        self.refused: Final = np.flatnonzero(np.concatenate(is_refused))
-        self.refusing: Final = np.searchsorted(np.cumsum(all_degrees), self.refused, side="right")
+        """The follower's set at each node."""
+
+        unexpanded = self.count - len(edges.degrees)
+        self.complete: Final = unexpanded == 0
+        self.limit: Final = "" if self.complete else edges.limit
+        """Why it is not complete."""
+        degrees = np.concatenate([edges.degrees, np.zeros(unexpanded, np.int64)])
+        self.graph: Final = graph_of(degrees, edges.targets, edges.instances)
+        self.refused: Final = np.flatnonzero(edges.is_refused)
+        """The edges that the follower refuses."""
+        self.refusing: Final = np.searchsorted(np.cumsum(degrees), self.refused, side="right")
+        """The source of each of those."""
 
     @property
     def is_start(self) -> Mask:
@@ -105,14 +153,19 @@ class ProductGraph:
         return self.follower.all_in(self.sets, states)
 
     def unshared(self, nodes: Mask, states: Mask) -> Mask:
-        """Return the ``nodes`` at which no silent steps take the follower to a like state among these ``states``."""
-        found, numbers = nodes.copy(), np.flatnonzero(nodes)
+        """Return the ``nodes`` at which the follower is not about to be in one of these ``states`` too.
+
+        It is about to if silent steps, or none, take it to one of them that looks like the leader's state.
+        """
+        unshared = nodes.copy()
+        numbers = np.flatnonzero(nodes)
         for first in range(0, len(numbers), CHUNK):
             chunk = numbers[first : first + CHUNK]
-            owners, members = self.follower.silently_reached(self.sets[chunk])
-            is_alike = self.follower.side.classes[members] == self.leader.classes[self.states[chunk[owners]]]
-            found[chunk[owners[is_alike & states[members]]]] = False
-        return found
+            positions, follower_states = self.follower.silently_reached(self.sets[chunk])
+            node_of_state = chunk[positions]
+            is_alike = self.follower.side.classes[follower_states] == self.leader.classes[self.states[node_of_state]]
+            unshared[node_of_state[is_alike & states[follower_states]]] = False
+        return unshared
 
     def alone_in(self, nodes: Mask, states: Mask) -> Mask:
         """Return the ``nodes`` at which the follower is in none of these ``states``, nor about to enter a like one."""

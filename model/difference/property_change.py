@@ -50,7 +50,7 @@ class Trend(enum.Enum):
     SAME = "same"
 
 
-_WORDS_FOR_TREND: Final = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse", Trend.BETTER: "better"}
+_TEXT_OF_TREND: Final = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse", Trend.BETTER: "better"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -196,16 +196,22 @@ class PropertyChange(AboutOneProperty):
         return outcomes == [Outcome.VIOLATED, Outcome.HOLDS]
 
     @property
+    def is_notable(self) -> bool:
+        """False if it has the same statement in both specs, and holds in both."""
+        holds_in_both = all(result is not None and result.outcome is Outcome.HOLDS for result in (self.old, self.new))
+        return not holds_in_both or self.is_redefined or self.trend in _TEXT_OF_TREND
+
+    @property
     def description(self) -> str:
         """The change in a few words, such as "healed", "worse" or "still violated, redefined"."""
         if self.change is not Change.UNCHANGED or self.old is None or self.new is None:
-            words = [self.change.value]
+            phrases = [self.change.value]
         elif self.old.outcome is not self.new.outcome:
-            words = [f"was {self.old.outcome.value}"]
-        elif self.trend in _WORDS_FOR_TREND:
-            words = [_WORDS_FOR_TREND[self.trend]]
+            phrases = [f"was {self.old.outcome.value}"]
+        elif self.trend in _TEXT_OF_TREND:
+            phrases = [_TEXT_OF_TREND[self.trend]]
         else:
-            words = [] if self.new.outcome is Outcome.HOLDS else [f"still {self.new.outcome.value}"]
+            phrases = [] if self.new.outcome is Outcome.HOLDS else [f"still {self.new.outcome.value}"]
         if self.is_redefined:
-            words.append("redefined")
-        return ", ".join(words) or self.change.value
+            phrases.append("redefined")
+        return ", ".join(phrases) or self.change.value

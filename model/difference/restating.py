@@ -1,4 +1,15 @@
-"""Carries the old statement of a redefined property into the new machine, so that weakening it hides no violation."""
+"""Carries the old formula of an edited property into the new spec, so that weakening it hides no violation.
+
+A change might raise a limit in the design, and in the property that guards it. Both specs then pass. So a diff checks
+a copy of the new machine that has the old formula, or *statement*, too:
+
+    always quota_is_kept              used <= quota + 1
+    always quota_is_kept_as_before    used <= quota
+
+The old statement is an expression over the old machine's variables. `_OldStatements` rebuilds it over the new
+machine's variables of the same names. That needs each old variable to exist with the same type. Otherwise the machine
+is returned as it is, and the diff reports that the old statement was not checked.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +30,7 @@ from model.language.terms.variables import Table
 from model.language.terms.walking import disjunction
 
 DEADLOCK = "deadlock_free"
+"""This built-in property is stated by the terminal conditions, which say where a run may end."""
 
 
 def former(name: str) -> str:
@@ -27,8 +39,9 @@ def former(name: str) -> str:
 
 
 def with_old_statements(old: Machine, new: Machine, names: Collection[str]) -> Machine:
-    """Return ``new`` with the old statements of these properties, if it has the sorts and variables of ``old``."""
-    if not names or any(each.name in map(former, names) for each in new.properties):
+    """Return a copy of ``new`` with the old statements of these properties, or ``new`` itself if that is impossible."""
+    taken_names = {claim.name for claim in new.properties}
+    if not names or any(former(name) in taken_names for name in names):
         return new
     if not _is_comparable(old, new):
         # Each load of a file makes its own sorts and enums. The copy has those of `new` that are declared alike.
@@ -36,36 +49,48 @@ def with_old_statements(old: Machine, new: Machine, names: Collection[str]) -> M
             old = from_nodes(to_nodes(old), like=new)
         if not _is_comparable(old, new):
             return new
-    claims = [each for each in old.properties if each.name in names]
+
+    claims = [claim for claim in old.properties if claim.name in names]
     if DEADLOCK in names:
-        with standing_at(at := new.actions[0].at):
-            goes_on = disjunction([enabling.any_enabled(new.actions), *(each.condition for each in old.terminals)])
-        claims.append(Property(DEADLOCK, "", PropertyKind.ALWAYS, goes_on, (), at))
+        claims.append(_deadlock_free_as_before(old, new))
     relinker = _OldStatements(old, new)
-    extended = copy.copy(new)
     try:
-        # An old statement that checks nothing is no fault of the new spec.
-        restated = [replace(relinker.property(p), name=former(p.name)).with_remarks(is_intended=True) for p in claims]
-        extended.properties = [*new.properties, *restated]
+        # `is_intended`: an old statement that checks nothing is no fault of the new spec.
+        restated = [
+            replace(relinker.property(claim), name=former(claim.name)).with_remarks(is_intended=True)
+            for claim in claims
+        ]
     except SpecError:  # it refers to an action whose parameters have changed
         return new
+    extended = copy.copy(new)
+    extended.properties = [*new.properties, *restated]
     extended.tables = [*new.tables, *relinker.old_tables.values()]
     return extended
+
+
+def _deadlock_free_as_before(old: Machine, new: Machine) -> Property:
+    """Return the invariant that some action of ``new`` is enabled, or that ``old`` would allow the run to end."""
+    at = new.actions[0].at  # every expression needs a line, and this one has none of its own
+    with standing_at(at):
+        may_end = [terminal.condition for terminal in old.terminals]
+        condition = disjunction([enabling.any_enabled(new.actions), *may_end])
+    return Property(DEADLOCK, "", PropertyKind.ALWAYS, condition, (), at)
 
 
 class _OldStatements(Relinker):
     """Lets a statement of ``old`` read the variables of ``new``, and its own entries of each constant."""
 
     def __init__(self, old: Machine, new: Machine) -> None:
-        by_name = {each.name: each for each in new.variables}
-        variables = {id(each): by_name[each.name] for each in old.variables}
-        super().__init__(new, variables, frozenset(each.name for each in old.actions))
+        new_variables = {variable.name: variable for variable in new.variables}
+        replacements = {id(variable): new_variables[variable.name] for variable in old.variables}
+        super().__init__(new, replacements, frozenset(action.name for action in old.actions))
         changed = changed_constants(old, new)
         self._edited = [table for table in old.tables if table.name in changed]
         self.old_tables: dict[str, Table[Any]] = {}
         """The edited constants that the statements read. Engines know a constant by its name, so each gets another."""
 
     def _rebuilt(self, expr: Expr) -> Expr:
+        """`Relinker` calls this for each part of a statement. A `Lookup` reads a constant."""
         if not isinstance(expr, Lookup) or expr.table not in self._edited:
             return super()._rebuilt(expr)
         if expr.table.name not in self.old_tables:
@@ -76,6 +101,11 @@ class _OldStatements(Relinker):
 
 
 def _is_comparable(old: Machine, new: Machine) -> bool:
-    kinds = {each.name: (each.sorts, domain_type(each.domain)) for each in new.variables}
-    has_sorts = all(sort in new.sorts and new.sorts[sort].size == each.size for sort, each in old.sorts.items())
-    return has_sorts and all(kinds.get(each.name) == (each.sorts, domain_type(each.domain)) for each in old.variables)
+    """Whether ``new`` has each sort of ``old`` with the same size, and each variable with the same indices and type."""
+    has_sorts = all(sort in new.sorts and new.sorts[sort].size == elements.size for sort, elements in old.sorts.items())
+    new_shapes = _shapes(new)
+    return has_sorts and all(new_shapes.get(name) == shape for name, shape in _shapes(old).items())
+
+
+def _shapes(machine: Machine) -> dict[str, object]:
+    return {variable.name: (variable.sorts, domain_type(variable.domain)) for variable in machine.variables}

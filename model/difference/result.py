@@ -11,6 +11,9 @@ of what became of the actions. VACUOUS means that the change has left something 
 
 A diff may cover several *sets* of parameter values: *scopes*, which a spec declares by name, and *draws*, which the
 checker picks. Each set then has a `Difference` of its own, a *part*, and the answer is merged from the parts.
+
+`comparing` makes the `Difference` of one set, and `tally` merges several. So a new field needs a value in both. Users
+get this class from `diff`, so the names that the manual describes must stay.
 """
 
 from __future__ import annotations
@@ -128,17 +131,17 @@ class Difference:
     @property
     def outcome(self) -> Outcome:
         """The worst of all, in the order VIOLATED, UNKNOWN, VACUOUS, HOLDS."""
-        found = {change.counts_as for change in self.properties}
+        outcomes = {change.counts_as for change in self.properties}
         if self.refines is not None:
-            found.add(self.refines)
+            outcomes.add(self.refines)
         are_runs_uncompared = any(runs.outcome is Outcome.UNKNOWN for runs in self.comparisons)
         # None means that time ran out before it was known which conditional writes of the new spec ever happen.
         if are_runs_uncompared or self.new.audit.never_entered is None:
-            found.add(Outcome.UNKNOWN)
+            outcomes.add(Outcome.UNKNOWN)
         if self.effect.never_run or self.lost_actions:
-            found.add(Outcome.VACUOUS)
+            outcomes.add(Outcome.VACUOUS)
         # `earned` turns HOLDS into UNKNOWN if one of the warnings puts it in doubt.
-        return earned(worst_of(found), self.warnings)
+        return earned(worst_of(outcomes), self.warnings)
 
     @property
     def comparisons(self) -> tuple[Inclusion, ...]:
@@ -168,7 +171,7 @@ class Difference:
         raise UnknownKeyError(f"neither spec has a property {name!r}; they have {known}")
 
     def _names_with(self, fate: Change) -> tuple[str, ...]:
-        return tuple(own.name for own in self.properties if own.change is fate)
+        return tuple(change.name for change in self.properties if change.change is fate)
 
     @property
     def broke(self) -> tuple[str, ...]:
@@ -203,7 +206,7 @@ class Difference:
     @property
     def disappeared(self) -> tuple[str, ...]:
         """The properties that only the old spec has, in one of the sets."""
-        return tuple(own.name for own in self.properties if own.gravest.change is Change.DISAPPEARED)
+        return tuple(change.name for change in self.properties if change.gravest.change is Change.DISAPPEARED)
 
     @property
     def added(self) -> tuple[str, ...]:
@@ -215,8 +218,8 @@ class Difference:
     @property
     def notable(self) -> tuple[PropertyChange, ...]:
         """All properties but those that are the same and hold in both specs, the worst first."""
-        found = (change for change in self.properties if change.description != Change.UNCHANGED.value)
-        return tuple(sorted(found, key=lambda change: WORST_FIRST.index(change.counts_as)))
+        notable = (change for change in self.properties if change.is_notable)
+        return tuple(sorted(notable, key=lambda change: WORST_FIRST.index(change.counts_as)))
 
     @property
     def violations(self) -> tuple[PropertyChange, ...]:

@@ -1,5 +1,8 @@
 """Finds the calls that have built two machines, so that a diff knows which values each one has.
 
+A spec is a function that builds a machine. `same_values` calls the old one again with the values of the new machine, to
+tell an edited property from one that only has other sizes. If we cannot repeat a call, it assumes an edit.
+
 The loader records the call that it makes. For ``diff(pool(quota=1), pool(quota=2))`` the user has made both calls. But
 a machine remembers the functions that were running when it was created, with their local values, which include the
 arguments. Callers that both machines share, such as a test, are no part of either spec.
@@ -30,11 +33,12 @@ class SpecCall:
 
 
 def calls_of(old: Machine, new: Machine) -> tuple[SpecCall, SpecCall]:
-    """Return the outermost call behind each machine in which the two differ."""
-    before, after = _running_calls(old), _running_calls(new)
-    while len(before) > 1 and len(after) > 1 and (before[0].code, before[0].values) == (after[0].code, after[0].values):
-        del before[0], after[0]
-    return before[0], after[0]
+    """Return the outermost call behind each machine in which the two differ, or else the innermost."""
+    pairs = list(zip(_running_calls(old), _running_calls(new), strict=False))
+    for old_call, new_call in pairs:
+        if old_call.code != new_call.code or old_call.values != new_call.values:
+            return old_call, new_call
+    return pairs[-1]
 
 
 def _running_calls(machine: Machine) -> list[SpecCall]:
@@ -47,11 +51,13 @@ def _running_calls(machine: Machine) -> list[SpecCall]:
     frames = [*((code, names) for code, names, _ in reversed(machine._callers)), *creator]
     calls = [_call_in(code, names) for code, names in frames if not is_module_code(code)]
     if machine.parameters or not calls:
-        return [SpecCall(object(), None, {}, machine.parameters)]
+        unknown_code = object()  # equals no other
+        return [SpecCall(unknown_code, function=None, keywords={}, values=machine.parameters)]
     return calls
 
 
 def _call_in(code: CodeType, names: Mapping[str, object]) -> SpecCall:
+    """Describe a running call of ``code``. ``names`` are its local and global variables."""
     parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
     # After ``quota += 1``, the name no longer has what was passed, and the addition is a part of the spec.
     assigned = {step.argval for step in instructions(code) if step.opname == "STORE_LOCAL"}

@@ -1,4 +1,14 @@
-"""The counts of a change over some ranges."""
+"""The counts in the answer of a diff with ranges, as in ``gangproof diff old.py new.py quota=1..6``.
+
+Such a diff judges a change at every *set* of parameter values. What the change does at one set is a collection of
+facts, and a `Tally` counts the sets with each. `RangeCounts` names the counts that users ask for:
+
+    found.ranges.changes["gangs_start"]   {"healed": 4, "broke": 1, "still": 0, ...}
+    found.ranges.loses_run                2 sets in which the old spec was right, and the new one lacks a run
+
+`columns` turns the facts of one set into its row of a table. Users read both, in Python and in JSON, so a name that
+they have must stay. `model.difference.facts` explains each kind of fact.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +39,8 @@ _OF_PROPERTIES: Final = (
     FactKind.FAULT_IN_DROPPED_SET,
     FactKind.FAULT_IN_ADDED_SET,
 )
-_WORDS: Final = {
+"""The kinds that `RangeCounts.changes` has for each property."""
+_CELL_TEXTS: Final = {
     FactKind.HOLDS: "holds",
     FactKind.VACUOUS: "vacuous",
     FactKind.UNKNOWN: "unknown",
@@ -42,36 +53,49 @@ _WORDS: Final = {
     FactKind.WORSE: "worse",
     FactKind.BROKE: "broke",
 }
-"""For a row. If a property has several facts, the last one counts."""
+"""What a row says of a property. If that has several of these facts, the last one counts."""
 
 
 def columns(facts: Set[Fact]) -> dict[str, object]:
     """What became of each property at one set, and what the change costs there. No limit is infinity."""
-    words = {str(fact.subject): word for kind, word in _WORDS.items() for fact in facts if fact.kind is kind}
+    of_properties = {}
+    for kind, text in _CELL_TEXTS.items():
+        for name in _subjects(facts, kind):
+            of_properties[name] = text
     totals: dict[str, float] = {}
-    for name, figures in sorted((fact.cost for fact in facts if fact.kind is FactKind.TOTAL), key=lambda cost: cost[0]):
-        totals |= {f"{name}_before": size_of(figures.old), f"{name}_after": size_of(figures.new)}
+    costs = [fact.cost for fact in facts if fact.kind is FactKind.TOTAL]
+    for name, figures in sorted(costs, key=lambda cost: cost[0]):
+        totals[f"{name}_before"] = size_of(figures.old)
+        totals[f"{name}_after"] = size_of(figures.new)
     return {
-        **dict(sorted(words.items())),
+        **dict(sorted(of_properties.items())),
         **totals,
         "old_had_fault": Fact(FactKind.SOUND) not in facts,
         "loses_run": Fact(FactKind.LOSES_RUN) in facts,
         "gains_run": Fact(FactKind.GAINS_RUN) in facts,
-        "lost_actions": tuple(sorted(str(fact.subject) for fact in facts if fact.kind is FactKind.LOSES_ACTION)),
+        "lost_actions": tuple(sorted(_subjects(facts, FactKind.LOSES_ACTION))),
     }
+
+
+def _subjects(facts: Set[Fact], kind: FactKind) -> list[str]:
+    return [str(fact.subject) for fact in facts if fact.kind is kind]
 
 
 @dataclass(frozen=True, kw_only=True)
 class RangeCounts:
-    """The number of sets with each fact. If a limit has ``ended_by`` the search, they are those that it has reached."""
+    """The number of sets with each fact."""
 
     covered: Covered
+    """The ranges, and how many of their sets were searched or rejected."""
     tally: Tally
     costed: int
-    """The sets whose most calls are known. Unless those are all, they are the ones that were compared plainly."""
+    """The sets whose most calls are known. Unless those are all, they are the ones that were compared one by one."""
     ended_by: str | None
+    """The limit that has ended the search, if any. The counts are then of the sets that it has reached."""
     rejections: Mapping[FactKind | None, Rejection] = field(repr=False, compare=False)
+    """An example of a set that a spec rejects: by ONLY_OLD, by ONLY_NEW, and under None for one that both reject."""
     defaults: Point = field(repr=False, compare=False)
+    """The default of each parameter with a range, unless the specs have different ones."""
     varied: Set[str] = field(repr=False, compare=False)
     """The parameters with a range, and the derived defaults that follow them."""
     one_sided: Mapping[str, str] = field(repr=False, compare=False)
@@ -122,8 +146,14 @@ class RangeCounts:
         return self.of(FactKind.LOSES_ACTION)
 
     def sets_like(self, action: str, figures: MostCalls) -> int | None:
-        """The sets in which the most calls of ``action`` move in the same direction, if they were counted."""
+        """The sets in which the most calls of ``action`` move the way that ``figures`` do, if all were counted."""
         if self.count(FactKind.COSTED) < self.covered.searched or self.ended_by:
             return None
-        costs = ((fact.cost, count) for fact, count in self.tally.counts.items() if fact.kind is FactKind.CALLS)
-        return sum(count for (name, own), count in costs if name == action and own.increase * figures.increase > 0)
+        sets = 0
+        for fact, count in self.tally.counts.items():
+            if fact.kind is FactKind.CALLS:
+                name, figures_there = fact.cost
+                has_same_sign = figures_there.increase * figures.increase > 0
+                if name == action and has_same_sign:
+                    sets += count
+        return sets

@@ -1,9 +1,21 @@
-"""Proves for many sets at once that a spec violates a property in no new way.
+"""Proves, for many sets of parameter values at once, that one spec violates a property in no way that another lacks.
 
-The proof follows each failing run of the leader in the follower, and shows that it fails there too. It asks for more
-than a plain diff does: the follower must take the very same steps, to states that look the same. So a set at which it
-fails is only *in doubt*, and needs a plain diff. That is rare for a change that strengthens a guard, or that has no
-effect in the set. A set is also in doubt if, after the same steps, only the follower may still succeed.
+If an old and a new spec both violate a property at 10,000 sets, a diff must show for each that the new one is no worse.
+A *plain diff*, which compares one set, would take too long for all. So we try a simpler proof, with decision diagrams:
+a value of type `Sets` stands for any number of sets, and ``&``, ``|`` and ``~`` combine them. `States` maps each state
+to the sets at which it has some quality, such as having failed.
+
+The proof follows each failing run of one spec, the *leader*, in the other, the *follower*, and shows that it fails
+there too. `RunSearch` does the following, and a `RunFilter` from here tells it which runs matter and what would be new:
+
+    _FailingStates   an invariant, a deadlock, `always_possible`   the leader has failed, and the follower has not
+    _FailingSteps    a step property                               only the leader's step violates it
+    _FailingLoops    liveness                                      the follower meets the goal, or its run is not fair
+
+This asks for more than a plain diff does: the follower must take the very same steps, to states that look the same. So
+a set at which the proof fails is only *in doubt*, and gets a plain diff. That is rare for a change that strengthens a
+guard, or that has no effect in the set. A set is also in doubt if, after the same steps, only the follower may still
+succeed (`prospects`). Needless doubt only costs time, but a doubt that is missed passes a harmful change.
 """
 
 from __future__ import annotations
@@ -23,31 +35,47 @@ from model.parameters.ranges.graph import States
 def in_doubt(leader: SymbolicSide, follower: SymbolicSide, name: str, among: Sets) -> Sets:
     """Those of the sets ``among`` at which the leader may violate the property ``name`` in a new way."""
     doubtful = leader.graph.none
-    for watch in _watches(leader, follower, name):
-        if watch is None:
+    for run_filter in _filters(leader, follower, name):
+        if run_filter is None:
             return among
-        doubtful |= RunSearch(leader, follower, watch).sets_with_a_run(among & ~doubtful)
+        doubtful |= RunSearch(leader, follower, run_filter).sets_with_a_run(among & ~doubtful)
     return doubtful
 
 
-def _watches(leader: SymbolicSide, follower: SymbolicSide, name: str) -> Iterator[RunFilter | None]:
-    """Yield None if the specs state the property too differently for this proof."""
-    if claims := [claim for claim in leader.program.live if claim.property.name == name]:
-        theirs = {(claim.property.name, claim.property.kind, claim.shown): claim for claim in follower.program.live}
-        for claim in claims:
-            their_claim = theirs.get((name, claim.property.kind, claim.shown))
-            yield None if their_claim is None else _FailingLoops(leader, claim, follower, their_claim)
+def _filters(leader: SymbolicSide, follower: SymbolicSide, name: str) -> Iterator[RunFilter | None]:
+    """Yield a filter for each claim of the property, or None where the specs state it too differently for this proof.
+
+    A liveness property makes one claim for each value of its parameters. Any other makes one in all.
+    """
+    claims = [claim for claim in leader.program.live if claim.property.name == name]
+    if not claims:
+        yield _safety_filter(leader, follower, name)
         return
-    failed, also_failed = _failed_states(leader, name), _failed_states(follower, name)
+    follower_claims = {_claim_key(claim): claim for claim in follower.program.live}
+    for claim in claims:
+        their_claim = follower_claims.get(_claim_key(claim))
+        yield None if their_claim is None else _FailingLoops(leader, claim, follower, their_claim)
+
+
+def _claim_key(claim: LiveClaim) -> Hashable:
+    return claim.property.name, claim.property.kind, claim.shown
+
+
+def _safety_filter(leader: SymbolicSide, follower: SymbolicSide, name: str) -> RunFilter | None:
+    failed = _failed_states(leader, name)
+    also_failed = _failed_states(follower, name)
     if failed is not None and also_failed is not None:
-        hopes = Prospects(safety_prospects(leader, failed), safety_prospects(follower, also_failed), leader.graph)
-        yield _FailingStates(leader, failed, also_failed, hopes)
-        return
-    event, their_event = _event(leader, name, EventKind.STEP), _event(follower, name, EventKind.STEP)
-    yield None if event is None or their_event is None else _FailingSteps(leader, event, follower, their_event)
+        prospects = Prospects(safety_prospects(leader, failed), safety_prospects(follower, also_failed), leader.graph)
+        return _FailingStates(leader, failed, also_failed, prospects)
+    event = _event(leader, name, EventKind.STEP)
+    their_event = _event(follower, name, EventKind.STEP)
+    if event is None or their_event is None:
+        return None
+    return _FailingSteps(leader, event, follower, their_event)
 
 
 def _event(side: SymbolicSide, name: str, *kinds: EventKind) -> int | None:
+    """Return the number by which the compiled spec reports a violation of the property, if it is of these kinds."""
     events = enumerate(side.program.events)
     return next((number for number, event in events if event.name == name and event.kind in kinds), None)
 
@@ -74,7 +102,10 @@ class _FailingStates:
 
     def matters(self, state: int, followers: frozenset[int]) -> Sets:
         can_fail = self._can_fail.get(state, self._circuit.false)
-        return can_fail & ~self._circuit.every(self._failing(followers)) if followers else can_fail
+        if not followers:
+            return can_fail
+        follower_must_have_failed = self._circuit.every(self._failing(followers))
+        return can_fail & ~follower_must_have_failed
 
     def is_new(self, state: int, followers: frozenset[int]) -> Sets:
         fails_alone = self._failed.get(state, self._circuit.false) & ~self._circuit.some(self._failing(followers))
@@ -96,21 +127,26 @@ class _FailingSteps:
         self._follower: Final = follower
         self._their_event: Final = their_event
         self._can_fail: Final = leader.graph.before(leader.graph.with_event(event), leader.graph.reached)
-        own, theirs = safety_prospects(leader, {}, event), safety_prospects(follower, {}, their_event)
-        self._prospects: Final = Prospects(own, theirs, leader.graph)
+        self._prospects: Final = Prospects(
+            leader=safety_prospects(leader, failed={}, event=event),
+            follower=safety_prospects(follower, failed={}, event=their_event),
+            graph=leader.graph,
+        )
 
     def matters(self, state: int, followers: frozenset[int]) -> Sets:
         return self._can_fail.get(state, self._circuit.false)
 
     def is_new(self, state: int, followers: frozenset[int]) -> Sets:
-        theirs = [step for other in followers for step in _steps_with(self._follower, self._their_event, other)]
-        return self._prospects.lost(state, followers) | self._circuit.some(
-            sets & ~self._circuit.some(also for other, also in theirs if other == label)
-            for label, sets in _steps_with(self._leader, self._event, state)
-        )
+        their_steps = [step for other in followers for step in _steps_with(self._follower, self._their_event, other)]
+        is_new = self._prospects.lost(state, followers)
+        for label, fails in _steps_with(self._leader, self._event, state):
+            also_fails = self._circuit.some(sets for their_label, sets in their_steps if their_label == label)
+            is_new |= fails & ~also_fails
+        return is_new
 
 
 def _steps_with(side: SymbolicSide, event: int, state: int) -> Iterator[tuple[Hashable, Sets]]:
+    """Yield the label of each step from ``state`` that can have the ``event``, with the sets at which it has."""
     for step in side.graph.steps(state):
         for number, condition in side.lowered[step.instance].events:
             if number == event:
@@ -121,43 +157,49 @@ class _FailingLoops:
     """Along each run that violates the leader's ``claim``, the follower's run violates ``their_claim``.
 
     That takes three things. The follower has the trigger where the leader has it, and then lacks the goal. And its run
-    is fair: each of its needs is one of the leader, and is excused wherever that is.
+    is fair. A *need* is a demand of fairness, which is *excused* in a state in which its steps are not enabled. So each
+    need of the follower must be one of the leader too, and be excused wherever that is.
     """
 
     sees_idle_steps = False
 
     def __init__(self, leader: SymbolicSide, claim: LiveClaim, follower: SymbolicSide, their_claim: LiveClaim) -> None:
         self._circuit: Final = leader.graph.diagrams.circuit
-        self._where: Final = follower.graph.where
+        self._follower_graph: Final = follower.graph
         self._their_claim: Final = their_claim
         self._runs: Final = Fairness(leader.graph, leader.machine).failing_runs(claim)
-        self._on_the_way: Final = leader.graph.before(self._runs.starts, leader.graph.reached)
-        own = {_demand(leader, need): need for need in self._runs.needs}
-        theirs = Fairness(follower.graph, follower.machine).needs(their_claim)
-        self._needs: Final = [(own.get(_demand(follower, need)), need) for need in theirs]
-        """Each need of the follower, after that of the leader which is about the same calls."""
+        """A failing run has its trigger at one of the ``starts``, stays ``doomed``, and ends in the ``hull``."""
+        self._before_trigger: Final = leader.graph.before(self._runs.starts, leader.graph.reached)
+        leader_needs = {_need_key(leader, need): need for need in self._runs.needs}
+        follower_needs = Fairness(follower.graph, follower.machine).needs(their_claim)
+        self._needs: Final = [(need, leader_needs.get(_need_key(follower, need))) for need in follower_needs]
+        """Each need of the follower, with that of the leader which is about the same calls, if it has one."""
         self._prospects: Final = Prospects(
             loop_prospects(leader, claim), loop_prospects(follower, their_claim), leader.graph
         )
 
     def matters(self, state: int, followers: frozenset[int]) -> Sets:
-        return self._on_the_way.get(state, self._circuit.false) | self._runs.doomed.get(state, self._circuit.false)
+        return self._before_trigger.get(state, self._circuit.false) | self._runs.doomed.get(state, self._circuit.false)
 
     def is_new(self, state: int, followers: frozenset[int]) -> Sets:
         lost = self._runs.doomed.get(state, self._circuit.false) & self._prospects.lost(state, followers)
         return lost | self._circuit.some(sets for other in followers for sets in self._differences(state, other))
 
-    def _differences(self, state: int, other: int) -> Iterator[Sets]:
-        runs, claim, none = self._runs, self._their_claim, self._circuit.false
-        if claim.property.kind is not PropertyKind.FINITELY_OFTEN:
-            yield runs.doomed.get(state, none) & self._where(claim.goal, other)
+    def _differences(self, state: int, follower_state: int) -> Iterator[Sets]:
+        """Yield the sets at which one of the three things is false for these two states."""
+        runs = self._runs
+        claim = self._their_claim
+        none = self._circuit.false
+        if claim.property.kind is not PropertyKind.FINITELY_OFTEN:  # which has no goal
+            yield runs.doomed.get(state, none) & self._follower_graph.where(claim.goal, follower_state)
         if claim.trigger is not None:
-            yield runs.starts.get(state, none) & ~self._where(claim.trigger, other)
+            yield runs.starts.get(state, none) & ~self._follower_graph.where(claim.trigger, follower_state)
         if state in runs.hull:
-            for own, theirs in self._needs:
-                is_excused = self._circuit.true if own is None else own.excused(state)
-                yield runs.hull[state] & is_excused & ~theirs.excused(other)
+            for follower_need, leader_need in self._needs:
+                leader_is_excused = self._circuit.true if leader_need is None else leader_need.excused(state)
+                yield runs.hull[state] & leader_is_excused & ~follower_need.excused(follower_state)
 
 
-def _demand(side: SymbolicSide, need: Need) -> Hashable:
+def _need_key(side: SymbolicSide, need: Need) -> Hashable:
+    """Return what identifies a need in both specs."""
     return frozenset(side.calls[instance] for instance in need.instances), need.is_strong

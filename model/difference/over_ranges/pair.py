@@ -1,4 +1,15 @@
-"""Two specs with ranges, as one question."""
+"""Joins an old and a new spec, each with ranges for its parameters, into one space of values for a diff to search.
+
+A `Question` is a spec's function with a range for some parameters. A *set*, or `Point`, is one value from each range.
+The two specs need not have the same parameters:
+
+    old   quota=1..6
+    new   quota=1..6  retries=0..2
+
+The pair then has 18 sets. At ``quota=3 retries=1``, `build_new` passes on both values, and `build_old` only the quota.
+
+A parameter may be a *table*: a tuple with a value for each element of a sort, such as the size of each gang.
+"""
 
 from __future__ import annotations
 
@@ -17,21 +28,26 @@ from model.parameters.tuples import items_of
 
 @dataclass(frozen=True)
 class SpecPair:
-    """A parameter that has a range in both specs has the same one."""
+    """The ``old`` and the ``new`` spec. A parameter that has a range in both has the same one."""
 
     old: Question
     new: Question
     assumption: str = ""
+    """The condition of the option ``assume``, as text."""
     restrict: Callable[[Callable[[], Machine], Point], Machine] = lambda build, _: build()
-    """Builds a machine of either spec, or rejects the set if the ``assumption`` is false for it."""
+    """Calls a function that builds either spec at a set, or rejects that set if the assumption is false for it."""
 
     @functools.cached_property
     def question(self) -> Question:
-        """The ranges of both. Its ``build`` is that of the new spec."""
-        old, new = self.old, self.new
-        ranges = {**old.ranges, **new.ranges}
-        tuples = [name for name in ranges if all(name in side.tuples for side in (old, new) if name in side.ranges)]
-        defaults = {name: (old if name in old.ranges else new).defaults.get(name) for name in ranges}
+        """The ranges of both. Its ``build`` is that of the new spec, and a default is the old spec's if it has one."""
+        ranges = {**self.old.ranges, **self.new.ranges}
+        tuples = []
+        defaults = {}
+        for name in ranges:
+            sides = [side for side in (self.old, self.new) if name in side.ranges]
+            defaults[name] = sides[0].defaults.get(name)
+            if all(name in side.tuples for side in sides):
+                tuples.append(name)
         return Question(
             self.build_new, given={}, ranges=ranges, defaults=defaults, tuples=tuples, assumption=self.assumption
         )
@@ -50,18 +66,25 @@ class SpecPair:
         return {name: value for name, value in self.question.defaults.items() if name not in differing}
 
     def lengths(self, question: Question, deadline: Deadline) -> Mapping[str, int] | None:
-        """The lengths of the tables in a part of `question`. If the specs disagree, all elements share one value."""
-        known = []
+        """The length of each table in a part of `question`, or None if neither spec can tell.
+
+        A table on whose length the specs disagree is left out. All its elements then share one value.
+        """
+        answers = []
         for side in (self.old, self.new):
-            ranges = {name: question.ranges[name] for name in side.ranges}
-            if (lengths := lengths_of(replace(side, ranges=ranges), deadline)) is not None:
-                known.append((side, lengths))
+            narrowed = replace(side, ranges={name: question.ranges[name] for name in side.ranges})
+            lengths = lengths_of(narrowed, deadline)
+            if lengths is not None:
+                answers.append((side, lengths))
+        if not answers:
+            return None
         agreed = {}
         for name in question.tables:
-            wanted = {lengths.get(name) for side, lengths in known if name in side.ranges}
-            if len(wanted) == 1 and (length := wanted.pop()):
+            proposed = {lengths.get(name) for side, lengths in answers if name in side.ranges}
+            length = proposed.pop() if len(proposed) == 1 else None
+            if length:
                 agreed[name] = length
-        return agreed if known else None
+        return agreed
 
     def build_old(self, **point: Any) -> Machine:
         """The old spec at a set of `question`."""

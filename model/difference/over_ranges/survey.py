@@ -1,4 +1,17 @@
-"""The two routes to the facts of a change, as the `Survey` that a census asks."""
+"""Tells a `Census` how to find what a change of a spec does at each *set* of parameter values in some ranges.
+
+A census knows how to go through ranges, but not what is asked. It gets that from a `Survey`, which has two routes to
+the same facts, such as "gangs_start has healed":
+
+    facts_at(point)       a *plain diff* of one set: slow, but it is exact, and it gives runs
+    open(box), chart()    decision diagrams for a whole *box* of sets at once. `open` calls each spec's function on
+                          parameters without a value, and the *chart* has the sets with each fact
+
+The census compares the two routes at a few sets, for each fact that `is_exact`. Then `examples` names the sets that
+need a plain diff all the same: the answer shows a run for some facts, and the diagrams cannot see some others.
+
+A property's *statement* is its formula. If the change has edited that, the new spec is searched with the old one too.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +25,7 @@ from model.difference.facts import Fact, FactKind
 from model.difference.over_ranges.pair import SpecPair
 from model.difference.over_ranges.plain import PlainDiffs
 from model.difference.over_ranges.symbolic import chart_of
-from model.difference.restating import former, with_old_statements
+from model.difference.restating import former
 from model.difference.same_values import restatement_of
 from model.difference.tally import greatest_changes
 from model.language import Machine
@@ -26,7 +39,7 @@ from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
 from model.parameters.ranges.symbolic_build import Opened, open_or_narrow
 
-_TOLD: Final = (
+_SHOWN: Final = (
     FactKind.BROKE,
     FactKind.ADDED,
     FactKind.FAULT_IN_ADDED_SET,
@@ -56,11 +69,13 @@ _INEXACT: Final = frozenset(
         *(FactKind.PERHAPS_WORSE, FactKind.BETTER, FactKind.COSTED),
     }
 )
+"""The kinds on which the two routes may differ without a mistake."""
 _MAX_SOUGHT: Final = 500
 """Plain diffs for a fact that would change the verdict. For a small spec, they take half a minute."""
 _WORK_BEFORE_SINGLE_SETS: Final = 4.0
 """Most searches by diagrams have ended by then, and pay nothing for a partial answer."""
 _SHARE_OF_SINGLE_SETS: Final = 0.25
+"""After that, plain diffs get this much work for each unit of the diagrams, and so delay the full answer little."""
 _MAX_SOUGHT_BETTER: Final = 5
 """To miss that a property is better only makes the answer say less."""
 
@@ -83,8 +98,11 @@ class BothOpened:
         return [*self.old.rejected, *self.new.rejected]
 
 
-class _Meanwhile:
-    """Compares a set now and then during a long search by diagrams, which has no result for any set until it ends."""
+class _InterimDiffs:
+    """Compares a set now and then during a long search by diagrams, which has no result for any set until it ends.
+
+    So there is a partial answer if the time runs out. The search calls this object often.
+    """
 
     def __init__(self, plain: PlainDiffs, box: Box, budget: WorkBudget) -> None:
         self._plain: Final = plain
@@ -93,11 +111,16 @@ class _Meanwhile:
         self._due = budget.spent + _WORK_BEFORE_SINGLE_SETS
 
     def __call__(self) -> None:
-        budget, before = self._budget, self._budget.spent
-        if before >= self._due and (point := next(self._points, None)) is not None:
-            self._plain.facts_at(point)
-            # The diagrams keep their own budget, so that this changes no choice between the two routes.
-            self._due, budget.spent = before + (budget.spent - before) / _SHARE_OF_SINGLE_SETS, before
+        spent_before = self._budget.spent
+        if spent_before < self._due:
+            return
+        point = next(self._points, None)
+        if point is None:
+            return
+        self._plain.facts_at(point)
+        cost = self._budget.spent - spent_before
+        self._due = spent_before + cost / _SHARE_OF_SINGLE_SETS
+        self._budget.spent = spent_before  # refunded, so that this changes no choice between the two routes
 
 
 class ChangeSurvey:
@@ -111,8 +134,11 @@ class ChangeSurvey:
         self._tally: Final = plain.tally
         self._budget: Final = budget
         self.costs: Final = plain.costs
-        self._names: Final = [*names, *map(former, (*names, *BUILT_IN))] if names else []
-        """Empty for all. A selection must also keep the old statements, which have the names that `former` gives."""
+        old_statements = [former(name) for name in (*names, *BUILT_IN)]
+        self._names: Final = [*names, *old_statements] if names else []
+        """The properties to search. Empty for all."""
+
+        # A census calls `open`, `chart`, `is_exact` and `examples` in this order. Each leaves these for the next.
         self._redefined: Final[set[str]] = set()
         """The properties whose formulas differ. With the values of one set, they may still be equal."""
         self._unchecked: Final[set[str]] = set()
@@ -127,6 +153,7 @@ class ChangeSurvey:
         return self._plain.facts_at(point)
 
     def open(self, box: Box, *, assuming: bool) -> BothOpened:
+        """Without ``assuming``, the option ``assume`` rejects no set."""
         pair = self._pair if assuming else SpecPair(self._pair.old, self._pair.new)
         return BothOpened(
             old=open_or_narrow(pair.build_old, box, self._budget, self._names),
@@ -134,60 +161,72 @@ class ChangeSurvey:
         )
 
     def _with_old_statements(self, pair: SpecPair, /, **point: Any) -> Machine:
-        """The new machine as a plain diff searches it. On open numbers, it is right for each set.
+        """The new machine as a plain diff searches it. For parameters without a value, it is right at each set.
 
-        This also notes the redefined properties, because only here are both open machines at hand.
+        This also notes the redefined properties, because only here are both such machines at hand.
         """
         new = pair.build_new(**point).finish()
         old = built(pair.build_old, point)
-        if old is None:
+        if old is None:  # the old spec rejects these sets
             return new
         restatement = restatement_of(old, new)
-        standard, redefined = restatement.standard, restatement.doubtful
-        extended = new if standard is None else with_old_statements(standard, new, redefined)
-        self._redefined.update(redefined)
+        extended = restatement.added_to(new)
+        self._redefined.update(restatement.doubtful)
         if extended is new:  # the old statements could not be carried over
-            self._unchecked.update(redefined)
+            self._unchecked.update(restatement.doubtful)
         return extended
 
     def chart(self, box: Box, opening: BothOpened) -> Chart[Fact]:
-        meanwhile = _Meanwhile(self._plain, box, self._budget)
-        chart = chart_of(box, opening.old.programs, opening.new.programs, self._budget, meanwhile)
+        interim_diffs = _InterimDiffs(self._plain, box, self._budget)
+        chart = chart_of(box, opening.old.programs, opening.new.programs, self._budget, interim_diffs)
         self._has_calls = Fact(FactKind.COSTED) in chart.facts
-        if self._redefined and self.accepted in chart.facts:
+        if self._redefined and self.accepted in chart.facts:  # an edited statement is an effect at every set
             return replace(chart, facts={**chart.facts, Fact(FactKind.EFFECT): chart.facts[self.accepted]})
         return chart
 
     def is_exact(self, fact: Fact) -> bool:
-        return self._has_calls if fact.kind in (FactKind.CALLS, FactKind.TOTAL) else fact.kind not in _INEXACT
+        """Whether both routes must agree on ``fact``."""
+        if fact.kind in (FactKind.CALLS, FactKind.TOTAL):
+            return self._has_calls
+        return fact.kind not in _INEXACT
 
     def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
-        """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet.
+        """Yield the sets that need a plain diff. The caller compares each, which adds to the tally, before the next."""
+        yield from self._sets_to_show(chart)
+        yield from self._sets_with_unseen_facts(chart)
+        yield from self._sets_to_confirm(chart)
 
-        The caller compares each set before it asks for the next.
-        """
-        told = [fact for kind in _TOLD for fact in chart.facts if fact.kind is kind]
-        told += [Fact(FactKind.CALLS, cost) for cost in greatest_changes(chart.facts)]
-        yield from (chart.diagrams.nearest(chart.facts[fact]) for fact in told)
+    def _sets_to_show(self, chart: Chart[Fact]) -> Iterator[Numbers]:
+        shown = [fact for kind in _SHOWN for fact in chart.facts if fact.kind is kind]
+        shown += [Fact(FactKind.CALLS, cost) for cost in greatest_changes(chart.facts)]
+        for fact in shown:
+            yield chart.diagrams.nearest(chart.facts[fact])
+
+    def _sets_with_unseen_facts(self, chart: Chart[Fact]) -> Iterator[Numbers]:
+        """The tally takes its verdicts from examples, so each fact that can decide a property needs one."""
+        needs_none = (FactKind.VACUOUS, FactKind.CALLS, FactKind.TOTAL)
         for fact, sets in chart.facts.items():
-            if fact not in self._tally.examples and fact.kind not in (FactKind.VACUOUS, FactKind.CALLS, FactKind.TOTAL):
+            if fact not in self._tally.examples and fact.kind not in needs_none:
                 yield chart.diagrams.nearest(sets)
+
+    def _sets_to_confirm(self, chart: Chart[Fact]) -> Iterator[Numbers]:
+        """Sample the sets at which a plain diff may find a fact that the diagrams can only suspect."""
         for fact, sets in chart.facts.items():
             name = str(fact.subject)
             if fact.kind is FactKind.BETTER:
-                yield from self._until(fact, chart.sample(sets, _MAX_SOUGHT_BETTER))
+                yield from self._until_found(fact, chart.sample(sets, _MAX_SOUGHT_BETTER))
             elif fact.kind in (FactKind.HOLDS, FactKind.STILL) and name in self._unchecked:
                 # `x <= a` and `x <= a + a // 7` are the same statement below `a=7`.
                 yield from self._seek(Fact(FactKind.LOST, name), chart, sets, "may be redefined")
             elif fact.kind is FactKind.UNTESTED and Fact(FactKind.HOLDS, name) not in self._tally.examples:
                 yield from self._seek(fact, chart, sets, "may be vacuous without an excuse")
 
-    def _seek(self, fact: Fact, chart: Chart[Fact], sets: Sets, doubt: str) -> Iterator[Numbers]:
-        """Try ``sets`` for a ``fact`` that only a plain diff sees. If there are too many, the ``doubt`` remains."""
+    def _seek(self, fact: Fact, chart: Chart[Fact], sets: Sets, suspicion: str) -> Iterator[Numbers]:
+        """Try ``sets`` for a ``fact`` that only a plain diff sees. If they are too many, the property is undecided."""
         if fact not in self._tally.examples:
-            yield from self._until(fact, chart.sample(sets, _MAX_SOUGHT))
+            yield from self._until_found(fact, chart.sample(sets, _MAX_SOUGHT))
         if fact not in self._tally.examples and chart.diagrams.count(sets) > _MAX_SOUGHT:
-            self._tally.unsettled[str(fact.subject)] = f"it {doubt} in some set, although not in a sample"
+            self._tally.unsettled[str(fact.subject)] = f"it {suspicion} in some set, although not in a sample"
 
-    def _until(self, fact: Fact, candidates: Sequence[Numbers]) -> Iterator[Numbers]:
+    def _until_found(self, fact: Fact, candidates: Sequence[Numbers]) -> Iterator[Numbers]:
         return itertools.takewhile(lambda _: fact not in self._tally.examples, candidates)
