@@ -2,7 +2,7 @@
 #   demo             Show a proof, a counterexample in YuniKorn's design, generated tests, and a ranking of schedulers
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
-#   test             Run the quick tests, in about three minutes
+#   test             Run the quick tests, in about three minutes; FILE=PATH runs the tests of one file
 #   check            Run what CI runs: lint, test and test-extended, in about 35 minutes
 #   test-extended    Run the costlier tests that every change must pass
 #   test-external    Test with real programs; ONLY=peers selects one of those in CONTRIBUTING.md
@@ -89,7 +89,11 @@ review: $(RUNTIME)
 	$(BIN)/gangproof review examples/spark-gangs -o report.html || [ $$? -eq 1 ]  # the example can deadlock
 
 test: $(READY)
+ifeq ($(origin FILE),command line)
+	$(BIN)/python -m tests.helpers.related_tests $(FILE) $(addprefix --count=,$(COUNT)) -n $(WORKERS) --dist worksteal
+else
 	$(PYTEST) --suite quick
+endif
 
 test-extended: $(READY)
 	$(PYTEST) --suite extended --suite browser --timeout=1800
