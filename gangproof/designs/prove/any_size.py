@@ -24,7 +24,7 @@ from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
-from model.language import Machine
+from model.language import Machine, PropertyKind
 from model.language.terms.properties import DEADLOCK_FREE
 from model.parameters.smt.solving import OutOfTime
 from model.parameters.tuples import has_zero
@@ -136,7 +136,7 @@ def _as_result(request: Request, family: SpecFamily, proof: Proof) -> Proved:
     if family.slice_ is not None:  # the slice has runs that the spec lacks, so these say nothing about the spec
         proof = replace(proof, searched=replace(proof.searched, violated_beside=()))
     if not request.only:
-        proof = _with_faults_beside(proof)
+        proof = _with_faults_beside(proof, machine)
     proof = with_commands(proof, family.instance or request.instance, family)
     proof = with_warning_of_faults(proof, machine)
     proof = with_selection(machine, proof, request.only)
@@ -151,9 +151,11 @@ def _as_result(request: Request, family: SpecFamily, proof: Proof) -> Proved:
     )
 
 
-def _with_faults_beside(proof: Proof) -> Proof:
+def _with_faults_beside(proof: Proof, machine: Machine) -> Proof:
     """Give a row of the answer to each violation of a property that was not to be proved, unless it is known."""
     beside = proof.searched.violated_beside
+    if _goal_is_the_end(proof, machine):
+        beside = tuple(violation for violation in beside if violation.verdict.name != DEADLOCK_FREE)
     faults = [violation for violation in beside if not violation.verdict.is_known]
     known = tuple(violation for violation in beside if violation.verdict.is_known)
     return replace(
@@ -162,6 +164,16 @@ def _with_faults_beside(proof: Proof) -> Proof:
         left_out=tuple(name for name in proof.left_out if all(name != fault.verdict.name for fault in faults)),
         searched=replace(proof.searched, violated_beside=known),
     )
+
+
+def _goal_is_the_end(proof: Proof, machine: Machine) -> bool:
+    """Whether the spec says only by a proved goal, such as "every job finishes", where its runs are meant to end.
+
+    A run that stops has then met the goal for every element, so it is no deadlock.
+    """
+    proved = {verdict.name for verdict in proof.properties if verdict.outcome is Outcome.HOLDS}
+    goals = (claim for claim in machine.properties if claim.kind is PropertyKind.EVENTUALLY and claim.parameters)
+    return not machine.terminals and any(goal.name in proved for goal in goals)
 
 
 def _exclusion(request: Request, proof: Proof) -> Exclusion | None:

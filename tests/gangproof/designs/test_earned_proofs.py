@@ -65,6 +65,13 @@ def finishing(*, has_cycle: bool, beside: str = "", heartbeat: str = ""):
 
         if beside == "known":
             m.known_violation("nothing_is_done")
+        if beside == "no end, but a goal":
+
+            @m.eventually(fairness=[m.progress()])
+            def finishes(j: Job):
+                return done[j]
+
+            m.main(finishes)
         m.main(within_quota)
         return m
 
@@ -83,6 +90,12 @@ def test_a_bare_proof_is_red_like_check_if_it_sees_another_property_fail(has_cyc
     assert proof.first_violation.name == name
     assert proof["within_quota"]
     assert name not in proof.left_out
+
+
+def test_a_proved_goal_for_each_job_says_where_a_run_may_end():
+    proof = gangproof.prove(finishing(has_cycle=False, beside="no end, but a goal"), any_values=True)
+    assert proof.outcome is Outcome.HOLDS
+    assert "deadlock_free" in proof.left_out
 
 
 @pytest.mark.parametrize(
