@@ -204,7 +204,13 @@ class PropertyChange(AboutOneProperty):
     @property
     def description(self) -> str:
         """The change in a few words, such as "healed", "worse" or "still violated, redefined"."""
-        if self.change is not Change.UNCHANGED or self.old is None or self.new is None:
+        return self.described(healed=Change.HEALED.value)
+
+    def described(self, *, healed: str) -> str:
+        """Return the `description`, with another phrase for a property that has healed, such as "healed in 3 sets"."""
+        if self.change is Change.HEALED:
+            phrases = [healed]
+        elif self.change is not Change.UNCHANGED or self.old is None or self.new is None:
             phrases = [self.change.value]
         elif self.old.outcome is not self.new.outcome:
             phrases = [f"was {self.old.outcome.value}"]

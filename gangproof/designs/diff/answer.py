@@ -188,7 +188,7 @@ def _properties(found: Difference) -> Iterator[Block]:
     rows = []
     for change in found.notable:
         new = change.new if change.old_statement is None else change.old_statement
-        description = change.description.replace("healed", how_far_healed(found, change.name))
+        description = change.described(healed=how_far_healed(found, change.name))
         rows.append((change.name, _status(change.old), _status(new), description))
         if change.old_statement is not None:
             rows.append(("... as restated", "-", _status(change.new_statement), ""))
