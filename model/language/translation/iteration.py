@@ -98,6 +98,10 @@ class Generated(NoPythonValue):
                 yield Item(inner.value, ranks, both(is_present, inner.is_present), symbols)
 
 
+class Fresh(list[Item]):
+    """Items whose symbols nothing else uses. They need no copies, which would not know the helpers that built them."""
+
+
 def unchanged(value: Any) -> tuple[Any]:
     """The ``step`` of a `Generated` that runs no code of the user, such as the result of ``zip``."""
     return (value,)
@@ -145,6 +149,8 @@ def each_item(source: Any, name: str | None = None) -> Iterator[Item]:
         second = [item.where(negation(source.condition)) for item in items_of(source.second, name)]
         return iter(concatenated(first, second))
     source = definite(source)
+    if isinstance(source, Fresh):
+        return iter(source)
     if isinstance(source, Generated):
         return (item for item in source.items() if item.is_present is not False)
     if isinstance(source, Compound):

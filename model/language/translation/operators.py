@@ -344,6 +344,7 @@ class Target:
             if type(owner) is List or isinstance(owner, Dict):
                 owner.set_item(index, new)
             elif owner_of(type(owner)) is Owner.MODEL:
+                note_encoding(owner)
                 owner[index] = definite(new)
             elif owner_of(type(owner)).is_spec and not is_pythons_container(owner):
                 translated(type(owner).__setitem__)(owner, index, new)
@@ -379,6 +380,7 @@ def _set_attribute(owner: Any, name: str, new: Any) -> None:
         setter: object = type(owner).__setattr__
         if name != "next" and setter in (ReadOnly.__setattr__, object.__setattr__):
             refuse(f"{owner!r}.{name} cannot be set, and would not change the state")
+        note_encoding(owner)
         setattr(owner, name, definite(new))
         return
     if isinstance(getattr(owner, "__dict__", {}).get(name), VariableBase | Handle):

@@ -13,6 +13,7 @@ from types import SimpleNamespace
 from typing import Any, ClassVar, Final, NoReturn
 
 from gangproof.runtime.owners import owner_of
+from model.language.data.base import Handle
 from model.language.python.errors import SpecError, where
 from model.language.python.origins import current_site
 from model.language.terms.expressions import Const, Expr, Quantified, Symbol, ite, lift
@@ -127,7 +128,7 @@ def is_infinite(value: object) -> bool:
 
 def note_encoding(*operands: Any) -> None:
     """If what is built from ``operands`` would tell a reader nothing, let listings show the running source instead."""
-    if any(isinstance(operand, Element | Either | Compound) for operand in operands):
+    if any(isinstance(operand, ComputedElement | Either | Compound | Handle) for operand in operands):
         if (site := current_site()) is not None and not site.is_construct:
             site.mark_as_construct()
 

@@ -21,7 +21,7 @@ from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, either, for_all, negation
 from model.language.translation.containers import List, sorted_items
 from model.language.translation.items import declaration_of
-from model.language.translation.iteration import Generated, for_item, items_of
+from model.language.translation.iteration import Fresh, Generated, for_item, items_of
 from model.language.translation.reading import Form, current, refuse
 from model.language.translation.values import definite
 from model.language.vocabulary.quantifiers import Cases, all_, any_, count_, max_, min_, sum_
@@ -64,11 +64,14 @@ def _choice(word: Callable[..., Any], *arguments: Any, **keywords: Any) -> Any:
         return word(*plain, **keywords)
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class _Block:
     """What ``when`` returns."""
 
     condition: Any
+
+    __bool__ = when.__bool__
+    __eq__ = when.__eq__
 
 
 def _when(condition: Any) -> _Block:
@@ -120,7 +123,8 @@ def _quantifier(word: Callable[..., Any], check: Any, function: Callable[..., An
     name = word.__name__
     if not isinstance(arguments[0], Generated | List | list | tuple):
         return word(*arguments)
-    return lift(function(List(replace(i, value=check(definite(i.value), name)) for i in items_of(arguments[0]))))
+    items = Fresh(replace(item, value=check(definite(item.value), name)) for item in items_of(arguments[0]))
+    return lift(function(items))
 
 
 def _dominant(shares: Any) -> Share:

@@ -1,6 +1,8 @@
 """An operation on a symbolic value gives a symbolic value or an error, and never one Python value for all states."""
 
 import enum
+import itertools
+import linecache
 import re
 
 import pytest
@@ -30,13 +32,14 @@ OPERATIONS = (
     *("bool(v)", "hash(v)", "len(v)", "list(v)", "int(v)", "float(v)", "round(v)", "str(v)", "repr(v)", "f'{v}'"),
     *("v == 1", "v != Mode.BURST", "v == 'BURST'", "v == None", "v == v", "v < 1", "1 in v", "v in [1]", "[1] * v"),
 )
+_files = itertools.count()
 
 
 class Result(BaseException):
     """Carries a value out of a body, and ends it."""
 
 
-def evaluated(value, operation):
+def evaluated(value, operation, *, is_translated=False):
     """Return what ``operation`` gives in an action where ``v`` is ``value``. Raise SpecError if it is refused."""
     m = Machine("values")
     m.sort(Job, 2, ordered=True)
@@ -62,7 +65,11 @@ def evaluated(value, operation):
     }
     names |= vars(model.language) | {"Job": Job, "Mode": Mode, "Result": Result}
     names["__name__"], names["__file__"] = "values", "values.py"
-    exec(f"def act(j: Job):\n    v = {value}\n    found = {operation}\n    raise Result(found)", names)  # noqa: S102
+    text, file = f"def act(j: Job):\n    v = {value}\n    found = {operation}\n    raise Result(found)\n", "<string>"
+    if is_translated:
+        text, file = text.replace("\n", "\n    require(not free)\n", 1), f"closed_{next(_files)}.py"
+        linecache.cache[file] = len(text), None, text.splitlines(keepends=True), file
+    exec(compile(text, file, "exec"), names)  # noqa: S102
     with pytest.raises(Result) as ended:
         m.action(names["act"])
     return ended.value.args[0]
@@ -89,6 +96,21 @@ def test_every_other_attribute_is_refused(value):
         for operation in (f"v.{name}", f"getattr(v, {name!r})"):
             with pytest.raises(SpecError, match=name):
                 evaluated(value, operation)
+
+
+NEVER_NONE = ("mode", "choose(Mode)", "j", "team[j]", "root", "argmin(Job, lambda k: held[k])")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("value", [*VALUES, "when(free > 0)"])
+def test_in_plain_python_only_what_holds_in_every_state_is_a_python_value(value):
+    certain = {"v == None": False, "v == v": True} | ({"bool(v)": True} if value in NEVER_NONE else {})
+    for operation in (*OPERATIONS, "v.name", "v.type"):
+        try:
+            found = evaluated(value, operation, is_translated=True)
+        except SpecError:
+            continue
+        assert isinstance(found, Symbolic) or found is certain.get(operation, ...), operation
 
 
 def test_the_users_own_attributes_stay():

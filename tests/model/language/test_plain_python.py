@@ -296,6 +296,7 @@ REFUSED = {
         plans = {j: types.SimpleNamespace(n=0) for j in Job}
         plans[a].n = 5  # here
     """,
+    "or between two blocks": "with when(free > 0) or when(held[a] > 0):  # here\n    held[a] = 1",
     "& inside a chain of comparisons": "require(free > 0 & 2 > free)  # here",
     "a generator that is used twice": """
         busy = (j for j in Job if held[j])
@@ -312,6 +313,7 @@ def test_an_action_without_a_sequence_needs_no_order_and_has_one_stage(body):
     assert not machine_of(program).actions[0].later_stages
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("body", WITH_A_SEQUENCE.values(), ids=WITH_A_SEQUENCE)
 def test_a_sequence_is_pythons(body):
     assert disagreement(Program(body), states=40) is None

@@ -245,6 +245,15 @@ def test_the_certificate_of_a_cycle_is_verified(tmp_path):
     assert gangproof.verify_certificate(file, cycle, slots=4).exit_status == 1
 
 
+def test_a_listing_shows_an_element_and_a_helper_as_they_are_written():
+    body = "require(holder == a and sum_(twice(j) for j in Job) > 0)\nholder.next = None"
+    machine = machine_of(Program(body, helpers="def twice(j):\n    return 2 * held[j]"))
+    text = "\n".join(line for part in listing(machine)["act"].parts for line in part.lines)
+    assert "holder == a" in text
+    assert "twice(j)" in text
+    assert "holder[" not in text
+
+
 def test_mutants_name_the_users_source():
     changes = {mutant.mutation.change for mutant in generate(pool())}
     assert {"drop the condition `held[j] < size`", "drop the write `held[j] += 1`"} <= changes
