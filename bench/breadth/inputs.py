@@ -26,8 +26,8 @@ esac
 EDITS = {
     "design.py": {},
     "stuck.py": {"used() + gang_size[a] <= quota": "used() + gang_size[a] < quota"},
-    "patient.py": {"is_not_needed=": "is_not_needed=all_(phase[a] != Phase.ACCEPTED for a in App) & "},
-    "overfull.py": {"(gang_size[a] <= quota) & ": "", "fits_quota=used() + gang_size[a] <= quota, ": ""},
+    "patient.py": {"is_not_needed=": "is_not_needed=all(phase[a] != Phase.ACCEPTED for a in App) and "},
+    "overfull.py": {"gang_size[a] <= quota and ": "", "fits_quota=used() + gang_size[a] <= quota, ": ""},
 }
 WITHOUT_QUOTA = """import gangproof
 
