@@ -1,4 +1,17 @@
-"""Compares the declarations of two machines, as `show` lists them."""
+"""Compares the text of an old and a new spec, declaration by declaration, as `gangproof show` lists them.
+
+The source files would be no use: a spec is a Python program, and may be a variation or come from a notebook. So we
+print both machines, in two ways. A *helper* is a named expression that declarations can call.
+
+    listed     require fits(job)                   what the user is shown
+    expanded   require used + size[job] <= quota   what decides whether a declaration has changed
+
+So renaming a helper is no edit. Changing its body is an edit of each declaration that calls it, and as their listed
+lines are the same, we say "through fits".
+
+`edits_between` is for the answer. `redefined_properties` decides which old statements the new spec must satisfy too. If
+it misses one, a weakened property passes unnoticed, so in doubt it must report a difference.
+"""
 
 from __future__ import annotations
 
@@ -17,10 +30,14 @@ from model.language.printing.statements import Part, behaviour, claims
 from model.language.printing.wording import ATOM, Wording
 
 _CALL = re.compile(r"\b(\w+)\(")
+"""The name of a function where the printed spec calls it."""
 
 
-class _Meaning(Wording):
-    """Expands helpers, but not ``enabled``, which changes with its action. It marks the ``edited`` constants."""
+class _Expanded(Wording):
+    """Prints helpers expanded, but not ``enabled(action)``, which would change whenever its action does.
+
+    The ``edited`` constants get another name, so that a statement that reads one differs from itself.
+    """
 
     def __init__(self, machine: Machine, edited: Collection[str] = ()) -> None:
         super().__init__(machine)
@@ -29,97 +46,141 @@ class _Meaning(Wording):
     def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
         if isinstance(expr, Lookup) and expr.table.name in self._edited:
             return self._indexed(former(expr.table.name), expr.indices, env), ATOM
-        return super()._text(expr, env) if expr.stands_for is None else enabled_text(self, expr.stands_for, env)
+        if expr.stands_for is not None:
+            return enabled_text(self, expr.stands_for, env)
+        return super()._text(expr, env)
+
+
+class _Key(NamedTuple):
+    """What identifies a declaration in both specs, such as ``("action", "evict")``."""
+
+    kind: str
+    name: str
 
 
 class _Lines(NamedTuple):
-    """A declaration as it is listed, and with its helpers expanded."""
+    """The text of a declaration. Both fields are empty for one that a spec lacks."""
 
     listed: Sequence[str] = ()
-    meant: Sequence[str] = ()
+    expanded: Sequence[str] = ()
 
 
-def _parts(machine: Machine, wording: HelperWording) -> dict[tuple[str, str], _Lines]:
-    fixed = list(declarations(machine))
-    listed = [*fixed, *behaviour(machine, wording)]
-    expanded = [*fixed, *behaviour(machine, _Meaning(machine))]
+def _declarations_of(machine: Machine, wording: HelperWording) -> dict[_Key, _Lines]:
+    """Print each declaration. ``wording`` collects the definitions of the helpers on the way."""
+    without_helpers = list(declarations(machine))  # sorts, variables and constants
+    all_listed = [*without_helpers, *behaviour(machine, wording)]
+    all_expanded = [*without_helpers, *behaviour(machine, _Expanded(machine))]
+    return {
+        _key_of(listed): _Lines(_lines_of(listed), _lines_of(expanded))
+        for listed, expanded in zip(all_listed, all_expanded, strict=True)
+    }
 
-    def lines(part: Part) -> list[str]:
-        return [part.head, *(f"  {each}" for each in part.lines)]
 
-    return {(_kind_of(a), a.name): _Lines(lines(a), lines(b)) for a, b in zip(listed, expanded, strict=True)}
+def _lines_of(part: Part) -> list[str]:
+    return [part.head, *(f"  {line}" for line in part.lines)]
 
 
-def _kind_of(part: Part) -> str:
-    properties = {kind.value for kind in PropertyKind} - {"terminal", "initially"}
-    return "property" if part.kind in properties else part.kind
+def _key_of(part: Part) -> _Key:
+    """A property that turns from ``always`` into ``eventually`` is still the same declaration."""
+    kinds_of_property = {kind.value for kind in PropertyKind} - {"terminal", "initially"}
+    return _Key("property" if part.kind in kinds_of_property else part.kind, part.name)
 
 
 def redefined_properties(old: Machine, new: Machine, constants: Collection[str] = ()) -> set[str]:
     """The properties that both machines have, and that they state differently or with one of the edited ``constants``.
 
-    Terminal conditions state `deadlock_free`.
+    Terminal conditions say where a run may end, and so are the statement of `deadlock_free`.
     """
-    before, after = (
-        {(_kind_of(part), part.name): (part.head, part.lines) for part in claims(machine, wording)}
-        for machine, wording in ((old, _Meaning(old, constants)), (new, _Meaning(new)))
-    )
-    differing = [key for key in before | after if before.get(key) != after.get(key)]
-    names = {name for kind, name in differing if kind == "property" and (kind, name) in before.keys() & after.keys()}
-    return names | {DEADLOCK for kind, _ in differing if kind == "terminal"}
+    before = _statements(old, _Expanded(old, constants))
+    after = _statements(new, _Expanded(new))
+    redefined = set()
+    for key in before | after:
+        if before.get(key) == after.get(key):
+            continue
+        if key.kind == "terminal":
+            redefined.add(DEADLOCK)
+        elif key.kind == "property" and key in before and key in after:
+            redefined.add(key.name)
+    return redefined
+
+
+def _statements(machine: Machine, wording: Wording) -> dict[_Key, list[str]]:
+    return {_key_of(part): _lines_of(part) for part in claims(machine, wording)}
 
 
 def edits_between(old: Machine, new: Machine) -> Iterator[Edited]:
     """Yield the declarations whose meaning differs, and then the helpers that are new or have changed."""
     old_wording = HelperWording(old, constructs=True)
     new_wording = HelperWording(new, constructs=True)
-    before = _parts(old, old_wording)
-    after = _parts(new, new_wording)
-    helpers = _changed_helpers(old_wording.definitions, new_wording.definitions)
-    old_sources, new_sources = _quoted_actions(old), _quoted_actions(new)
-    is_changed = False
+    before = _declarations_of(old, old_wording)
+    after = _declarations_of(new, new_wording)
+    helpers = _edited_helpers(old_wording.definitions, new_wording.definitions)
+    old_sources = _quoted_actions(old)
+    new_sources = _quoted_actions(new)
+    has_edit = False
     for key in before | after:
         was = before.get(key, _Lines())
         now = after.get(key, _Lines())
-        if was.meant != now.meant:
-            is_changed = True
-            lines = _changed_lines(was.listed, now.listed) or _uses(now.listed, helpers, new_wording.definitions)
-            if key in new_sources and (key in old_sources or key not in before):
-                lines = _changed_lines(old_sources.get(key, ()), new_sources[key]) or lines
-            change = "added" if not was.meant else "removed" if not now.meant else "changed"
-            yield Edited(*key, change, lines or _changed_lines(was.meant, now.meant))
-    yield from helpers if is_changed else ()
+        if was.expanded == now.expanded:
+            continue
+        has_edit = True
+        shows_source = key in new_sources and (key in old_sources or key not in before)
+        in_source = _changed_lines(old_sources.get(key, ()), new_sources[key]) if shows_source else ()
+        # The first of these that shows anything.
+        lines = (
+            in_source
+            or _changed_lines(was.listed, now.listed)
+            or _through_helpers(now.listed, helpers, new_wording.definitions)
+            or _changed_lines(was.expanded, now.expanded)
+        )
+        yield Edited(key.kind, key.name, _change_of(was, now), lines)
+    if has_edit:  # otherwise the helpers were only rearranged
+        yield from helpers
 
 
-def _quoted_actions(machine: Machine) -> dict[tuple[str, str], list[str]]:
+def _quoted_actions(machine: Machine) -> dict[_Key, list[str]]:
     """Return the source of each action that `show` quotes, such as a cycle in plain Python."""
     quoted = {action.name for action in machine.actions if is_quoted(action)}
     if not quoted:
         return {}
     actions = (part for part in listing(machine).parts if part.kind == "action" and part.name in quoted)
-    return {("action", part.name): [part.head, *(f"  {line}" for line in part.lines)] for part in actions}
+    return {_key_of(part): _lines_of(part) for part in actions}
 
 
-def _changed_helpers(old: Mapping[str, str], new: Mapping[str, str]) -> list[Edited]:
-    found = []
+def _change_of(was: _Lines, now: _Lines) -> str:
+    if not was.expanded:
+        return "added"
+    return "changed" if now.expanded else "removed"
+
+
+def _edited_helpers(old: Mapping[str, str], new: Mapping[str, str]) -> list[Edited]:
+    """Both mappings lead from a head, such as ``fits(job)``, to the helper's body."""
+    edits = []
     for head, body in sorted(new.items()):
         before = [f"{head} = {old[head]}"] if head in old else []
         if lines := _changed_lines(before, [f"{head} = {body}"]):
-            found.append(Edited("helper", head, "changed" if before else "added", lines))
-    return found
+            edits.append(Edited("helper", head, "changed" if before else "added", lines))
+    return edits
 
 
 def _changed_lines(old: Sequence[str], new: Sequence[str]) -> tuple[str, ...]:
-    return tuple(f"{each[0]} {each[1:]}" for each in list(difflib.unified_diff(old, new, n=0))[2:] if each[0] != "@")
+    """Return the removed lines after a ``-``, and the added ones after a ``+``."""
+    lines = []
+    for tag, old_start, old_end, new_start, new_end in difflib.SequenceMatcher(None, old, new).get_opcodes():
+        if tag != "equal":
+            lines += [f"- {line}" for line in old[old_start:old_end]]
+            lines += [f"+ {line}" for line in new[new_start:new_end]]
+    return tuple(lines)
 
 
-def _uses(lines: Sequence[str], changed: list[Edited], definitions: Mapping[str, str]) -> tuple[str, ...]:
+def _through_helpers(lines: Sequence[str], edits: list[Edited], definitions: Mapping[str, str]) -> tuple[str, ...]:
     """Return a line that names the changed helpers which ``lines`` call, also through other helpers."""
     called: set[str] = set()
-    texts = list(lines)
-    while texts:
-        for name in set(_CALL.findall(texts.pop())) - called:
+    unread = list(lines)
+    while unread:
+        for name in set(_CALL.findall(unread.pop())) - called:
             called.add(name)
-            texts += [body for head, body in definitions.items() if head.startswith(f"{name}(")]
-    names = sorted(called & {each.name.partition("(")[0] for each in changed if each.change == "changed"})
+            unread += [body for head, body in definitions.items() if head.startswith(f"{name}(")]
+    changed = {edit.name.partition("(")[0] for edit in edits if edit.change == "changed"}
+    names = sorted(called & changed)
     return (f"    through {', '.join(names)}",) if names else ()

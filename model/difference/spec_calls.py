@@ -17,6 +17,7 @@ from typing import Any
 
 from gangproof.runtime.signatures import signature_of
 from model.language import Machine
+from model.language.machine.records import calls_at_creation
 from model.language.python.bytecode import instructions, is_module_code
 
 
@@ -47,9 +48,7 @@ def _running_calls(machine: Machine) -> list[SpecCall]:
         defaults = {name: parameter.default for name, parameter in signature_of(call).parameters.items()}
         code = getattr(inspect.unwrap(call.func), "__code__", call.func)  # each load of a file makes new functions
         return [SpecCall(code, call.func, call.keywords, machine.parameters or _comparable(defaults))]
-    creator = list(machine._audit.scopes.values())[:1]
-    frames = [*((code, names) for code, names, _ in reversed(machine._callers)), *creator]
-    calls = [_call_in(code, names) for code, names in frames if not is_module_code(code)]
+    calls = [_call_in(code, names) for code, names in calls_at_creation(machine) if not is_module_code(code)]
     if machine.parameters or not calls:
         unknown_code = object()  # equals no other
         return [SpecCall(unknown_code, function=None, keywords={}, values=machine.parameters)]

@@ -93,6 +93,13 @@ class SourceRecord:
             raise
 
 
+def calls_at_creation(record: SourceRecord) -> list[tuple[CodeType, Mapping[str, object]]]:
+    """Return the code and the variables of each call in the spec's file that led to a machine, outermost first."""
+    callers = [(code, values) for code, values, _ in reversed(record._callers)]
+    creator = list(record._audit.scopes.values())[:1]
+    return [*callers, *creator]
+
+
 @dataclass(eq=False, repr=False)
 class BundledRecord:
     """The bundled spec behind the machine, and what the user has done to it."""
