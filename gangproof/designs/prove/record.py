@@ -1,5 +1,7 @@
 """The data of a result of ``prove``, from which its answer and its JSON are written."""
 
+from __future__ import annotations
+
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
