@@ -34,8 +34,8 @@ _MAX_DESCRIPTION: Final = 300
 class PolicyError(UserError):
     """A policy crashed, did not answer in time, or returned something that is not a placement."""
 
-    def __init__(self, message: str, *, origin: str | int | None = None) -> None:
-        super().__init__(message)
+    def __init__(self, *message: object, origin: str | int | None = None) -> None:
+        super().__init__(*message)
         self.origin = origin
         """What tells one crash from another: ``FILE:LINE`` of an exception, or the exit status of a process."""
         self.input_file = ""
