@@ -34,6 +34,7 @@ def macos(monkeypatch, tmp_path):
     monkeypatch.setattr(mmap, "mmap", MapWithoutMremap)
     monkeypatch.delattr(mmap, "MADV_HUGEPAGE", raising=False)
     monkeypatch.delattr(os, "sched_getaffinity", raising=False)
+    monkeypatch.setattr(os, "process_cpu_count", os.cpu_count)  # as Python defines it without affinity
 
 
 @pytest.mark.extended

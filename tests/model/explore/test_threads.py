@@ -87,4 +87,5 @@ def test_no_threads(threads: int) -> None:
 
 def test_a_system_without_processor_affinity(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delattr(os, "sched_getaffinity", raising=False)
+    monkeypatch.setattr(os, "process_cpu_count", os.cpu_count)  # as Python defines it without affinity
     assert explore(gang()).coverage.complete
