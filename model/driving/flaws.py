@@ -35,7 +35,10 @@ from model.results.wording import listed_briefly
 from model.semantics.liveness import demands, refutes
 
 ROUNDS: Final = 100
-"""Far more than the retries or clock ticks after which a scheduler in a test gives up."""
+"""Far more than the retries or clock ticks after which a scheduler in a test gives up.
+
+docs/specs/drivers.md states this number. The time limit is not checked during the rounds, and shrinking repeats them.
+"""
 _LONGEST_RUN: Final = 200
 """Each input of a run costs a pass over its states, and a counterexample is much shorter."""
 _MOST_REJECTED: Final = 300

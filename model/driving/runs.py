@@ -36,6 +36,8 @@ from model.results.errors import FileError
 from model.results.trace import Trace
 
 
+# These values are in the published schema, so run `make generated` after a change. `failures.explained` must list each
+# kind that `model.conform` cannot reproduce, and `detail` is then the whole message.
 class FailureKind(enum.Enum):
     """Why a run fails."""
 

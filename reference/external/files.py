@@ -101,6 +101,7 @@ class UserFile:
         self._worker = None
 
     def _start(self, preload: object) -> MainWorker:
+        # The process enforces GANGPROOF_LOAD_TIMEOUT itself; see `imports`. We only kill one that cannot do so.
         seconds = load_seconds()
         main = MainWorker()
         try:

@@ -11,7 +11,8 @@ of the nodes, gangs and pods, and checks two things against that:
     cycle() -> []                      Is each gang that got pods whole? This waits until nothing changes any more,
                                        because a scheduler may bind a gang over several cycles of one instant.
 
-A failure of either check raises InvalidPlacement, with a saved cluster that shows it.
+A failure of either check raises InvalidPlacement, with a saved cluster that shows it. That is a violation, whereas a
+plain PolicyError counts as bad input. The simulation itself checks every scheduler too, as for a pod bound twice.
 """
 
 from __future__ import annotations
