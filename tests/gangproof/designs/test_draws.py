@@ -317,7 +317,7 @@ def test_a_trace_replays_at_its_numbers_and_names_its_switches(edited):
     assert any("is_checked=false" in warning for warning in other_design.warnings)
 
 
-@pytest.mark.parametrize("mistake", ["undefined", "pods[j] + done[j]"])
+@pytest.mark.parametrize("mistake", ["undefined", "pods[j] + None"])
 def test_a_mistake_behind_a_switch_gives_a_warning(edited, mistake):
     result = gangproof.check(edited(GATED[0], (GATE, f"({GATE}) if is_checked else {mistake}")), draws=2)
     assert any("is_checked=false" in warning for warning in result.warnings)
