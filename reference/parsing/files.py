@@ -5,7 +5,6 @@ from __future__ import annotations
 import codecs
 import contextlib
 import io
-import math
 import os
 import re
 import sys
@@ -35,8 +34,8 @@ _HEAD_BYTES: Final = 4096
 """Enough to see past a licence header."""
 _SMALL_BYTES: Final = 2**24
 _BLOCK_BYTES: Final = 2**20
-_OTHER_ENCODINGS: Final = ("utf_16", "utf_32", "cp1252")
-"""What PowerShell and Excel write besides UTF-8. With a longer list, the guess is often wrong."""
+_ENCODINGS: Final = ("utf_8", "utf_16", "utf_32", "cp1252")
+"""UTF-8, and what PowerShell and Excel write. With a longer list, the guess is often wrong."""
 _JSON: Final = re.compile(r'\s*(\[\s*)?\{\s*["}]')
 _YAML_KEY: Final = re.compile(r"(apiVersion|kind|metadata|spec|status|data):")
 _KUBECTL_NOISE: Final = re.compile(rb"(?:(?:Warning: |[IW]\d{4} [\d:.]+ |E\d{4} [\d:. ]+memcache\.go).*\n)+")
@@ -230,28 +229,20 @@ def _text_only(data: bytes, path: Path) -> bytes:
 
 
 def _as_utf8(data: bytes) -> tuple[bytes, str]:
-    """Return the data and any assumed encoding. A dump with logs, or data in no known encoding, stays as it is."""
+    """Return the data and any assumed encoding. Data in no known encoding stays as it is, for `decode` to report."""
     data = data.removeprefix(codecs.BOM_UTF8)
-    if data.isascii() or _is_utf8(data) or LOG_START in data:
+    if LOG_START in data:  # a dump is not one text: the logs between its objects may hold any bytes
         return data, ""
     import charset_normalizer  # slow to load
 
-    # Names and numbers look like noise to it, so no amount of noise rules out an encoding.
-    found = charset_normalizer.from_bytes(data, cp_isolation=list(_OTHER_ENCODINGS), threshold=math.inf).best()
-    if found is None:
+    # Names and numbers look like noise, so the library gets no sample to judge. It then takes the first encoding that
+    # can decode all the data: that of a byte order mark, then UTF-8, and only then Windows-1252.
+    found = charset_normalizer.from_bytes(
+        data, cp_isolation=list(_ENCODINGS), steps=1, chunk_size=0, preemptive_behaviour=False
+    ).best()
+    if found is None or found.encoding == "utf_8":
         return data, ""
     return str(found).encode(), "Windows-1252" if found.encoding == "cp1252" else ""
-
-
-def _is_utf8(data: bytes) -> bool:
-    """Decode block by block, because the text of a large dump would take up to four times its size."""
-    try:
-        parts = (data[start : start + _BLOCK_BYTES] for start in range(0, len(data), _BLOCK_BYTES))
-        for _ in codecs.iterdecode(parts, "utf-8"):
-            pass
-    except UnicodeDecodeError:
-        return False
-    return True
 
 
 def _without_shell_marks(data: bytes) -> bytes:

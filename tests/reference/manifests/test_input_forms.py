@@ -20,7 +20,7 @@ from gangproof.cli import run
 from reference.cluster import Resources
 from reference.manifests import ManifestError, load
 from reference.parsing import compression
-from reference.parsing.files import read_text
+from reference.parsing.files import read_text, read_with_encoding
 from reference.parsing.pipes import pipes_read_once
 from reference.simulation.traces.read import read_trace
 from tests.helpers.reference.objects import gang, node
@@ -187,3 +187,14 @@ def test_tables_from_a_spreadsheet(write: Write) -> None:
 def test_joined_tables_repeat_their_header(write: Write) -> None:
     text = "".join(f"sn,cpu_milli,memory_mib,gpu\n{name},1000,1024,0\n" for name in "ab")
     assert [each.name for each in load(write("nodes.csv", text)).cluster.nodes] == ["a", "b"]
+
+
+LATE_FRACTION = pytest.param("a: b\n" * 900 + "½\n", id="late fraction")
+
+
+@pytest.mark.parametrize("encoding", ["cp1252", "utf-16", "utf-32", "utf-8-sig", "utf-8"])
+@pytest.mark.parametrize("text", ["°,gpu\n", "price: €5\n", "# coding: cp1252\nname: müller\n", LATE_FRACTION])
+def test_text_that_looks_like_noise_keeps_its_characters(text: str, encoding: str, tmp_path) -> None:
+    (tmp_path / "input").write_bytes(text.encode(encoding))
+    data, assumed = read_with_encoding(tmp_path / "input")
+    assert (data.decode(), bool(assumed)) == (text, encoding == "cp1252")
