@@ -23,7 +23,7 @@ from reference.strategies.small import small_clusters
 from solver_placement.fuzzing.gap import is_comparable
 from solver_placement.fuzzing.minimise import minimise
 from solver_placement.fuzzing.minimise_history import minimise_history
-from solver_placement.fuzzing.trial import CRASH, TIMEOUT, Subject, Trial
+from solver_placement.fuzzing.trial import TIMEOUT, Subject, Trial
 
 SAMPLE_SIZE: Final = 300
 """The number of clusters that are kept for the solver."""
@@ -146,7 +146,7 @@ def smallest_failure(subject: Subject, failure: Trial, should_stop: Callable[[],
         nonlocal failure, has_hung
         trial = subject.confirmed(trial)
         has_hung |= trial.kind == TIMEOUT
-        if trial.kind != failure.kind or (trial.kind == CRASH and _site(trial) != _site(failure)):
+        if (trial.kind, trial.origin) != (failure.kind, failure.origin):
             return False
         failure = trial
         return True
@@ -162,8 +162,3 @@ def smallest_failure(subject: Subject, failure: Trial, should_stop: Callable[[],
     else:
         _, is_minimal = minimise(failure.cluster, lambda cluster: fails_alike(subject.run(cluster)), is_over)
     return failure, is_minimal
-
-
-def _site(crash: Trial) -> str:
-    """Return the start of the message, which has the line or the exit status."""
-    return crash.messages[0].partition("\n")[0].partition(": ")[0] if " crashed at " in crash.messages[0] else ""

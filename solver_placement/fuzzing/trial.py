@@ -50,6 +50,8 @@ class Trial:
     findings: tuple[Finding, ...] = ()
     session: PolicySession | None = field(default=None, compare=False, repr=False)
     run: PolicyRun | None = field(default=None, compare=False, repr=False, kw_only=True)
+    origin: str | int | None = field(default=None, compare=False, repr=False, kw_only=True)
+    """What tells one crash from another, as in `PolicyError`."""
 
 
 class Subject:
@@ -178,4 +180,6 @@ def _described(broken: Sequence[Violation | Finding]) -> tuple[str, tuple[str, .
 def _failed(cluster: Cluster, error: Exception) -> Trial:
     if isinstance(error, InvalidPlacement) and error.violations:
         return Trial(cluster, None, *_described(error.violations))
-    return Trial(cluster, None, TIMEOUT if isinstance(error, PolicyTimeout) else CRASH, (str(error),))
+    if isinstance(error, PolicyTimeout):
+        return Trial(cluster, None, TIMEOUT, (str(error),))
+    return Trial(cluster, None, CRASH, (str(error),), origin=error.origin if isinstance(error, PolicyError) else None)
