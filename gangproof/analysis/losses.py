@@ -10,6 +10,7 @@ from reference.cluster.harm import reaction_to_move as reaction_to_move
 from reference.cluster.loss_rules import PodLoss
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, Gang, Model, State
+from reference.dynamics.recreated import recreated_name
 from reference.errors import sample
 
 
@@ -32,7 +33,7 @@ def losses(model: Model, victims: Collection[str], *, is_drain: bool) -> Losses:
     gone = [pod for pod in (*before.pods.values(), *before.base.foreign) if pod.name not in remaining]
     returning = {name for name, gang in after.gangs.items() if gang.waiting or gang.uncreated}
     owners = {_owner(before, pod) for pod in gone}
-    lost = {name for name in owners if returning.isdisjoint((name, f"{name} (recreated)"))}
+    lost = {name for name in owners if returning.isdisjoint((name, recreated_name(name)))}
     restarts = {_owner(before, pod) for pod in gone if pod.name not in victims} - lost
     return Losses(len(gone), tuple(sorted(restarts)), tuple(sorted(lost)))
 

@@ -9,11 +9,13 @@ import contextlib
 from collections.abc import Collection, Iterator
 from typing import Final
 
+from gangproof.analysis.doubt_kinds import DoubtCode
 from gangproof.analysis.slots import room
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.results import Violation
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Application, Cluster, Operator, Reason, ReasonCode, Requirement, TaskGroup
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.node import taint_text
@@ -171,7 +173,8 @@ class NodePools:
     def against(self, violation: Violation) -> str:
         """Return why new nodes may complete one of the gangs that each have a part of their pods, or ""."""
         state, reasons = self._analysis.model.snapshot, violation.reasons.items() if self._pools else ()
-        return next(filter(None, (self._doubt(name, state, why, has_pods=True) for name, why in reasons)), "")
+        doubts = (self._doubt(name, state, why, has_pods=True) for name, why in reasons)
+        return next((Diagnostic(DoubtCode.NEW_NODES, doubt) for doubt in doubts if doubt), "")
 
     def explained(self, name: str, reason: Reason, *, alone: bool) -> Reason:
         """Add to the reason of a gang that stays pending why no pool helps."""

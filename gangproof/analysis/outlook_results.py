@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof.analysis.conditions import Condition
@@ -28,6 +28,18 @@ class Outlook(enum.Enum):
 
 
 BLOCKED: Final = (Outlook.NEVER, Outlook.STUCK, Outlook.EXTERNAL)
+
+
+@dataclass(frozen=True, slots=True)
+class DoubtedClaim:
+    """The two parts of an advice such as "In the model it stays pending, but a plugin is not modelled"."""
+
+    claim: str
+    doubt: str
+
+    def advice(self, *, with_doubt: bool = True) -> str:
+        """Return the answer to "will waiting help?"."""
+        return f"Unknown. {self.claim}, but {self.doubt}." if with_doubt else f"Unknown. {self.claim}."
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +83,17 @@ class Diagnosis:
     """Whether the order of events decides if it starts now. ``depends_on_order`` is about starting at all."""
     modelled_reason: Reason | None = None
     """The model's own reason, if ``reason`` has become a doubt about it."""
+    reason_doubt: str = field(default="", repr=False, metadata={"json": False})
+    """That doubt, with which ``reason`` then begins."""
+    doubted: DoubtedClaim | None = field(default=None, repr=False, metadata={"json": False})
+    """The parts of ``advice``, if it is a claim and a doubt."""
+
+    @property
+    def advice_after_reason(self) -> str:
+        """The advice for a reader who has just read the reason. It does not repeat a doubt."""
+        if self.doubted and self.doubted.doubt == self.reason_doubt:
+            return self.doubted.advice(with_doubt=False)
+        return self.advice
 
     @property
     def cause(self) -> Reason:
@@ -97,7 +120,7 @@ class Diagnosis:
         # The reason of a gang that starts in the likeliest order already describes its race.
         code = self.reason.code if is_race and self.starts_in_likeliest_order else ReasonCode.UNSUPPORTED
         reason = Reason(text, code, **self.reason.details)
-        found = replace(self, reason=reason, is_race=is_race, modelled_reason=self.reason)
+        found = replace(self, reason=reason, is_race=is_race, modelled_reason=self.reason, reason_doubt=status.reason)
         if self.outlook in BLOCKED:
             return replace(found, outlook=Outlook.UNKNOWN, advice=f"Unknown. In the model: {self.advice}")
         return found
@@ -117,6 +140,13 @@ class OutlookAnswer:
     orders: int = 0
     provided: tuple[Condition, ...] = ()
     is_probable: bool = False
+    doubted: DoubtedClaim | None = None
+
+    @classmethod
+    def in_doubt(cls, claim: str, doubt: str) -> OutlookAnswer:
+        """Return UNKNOWN, because ``doubt`` speaks against what the model shows."""
+        doubted = DoubtedClaim(claim, doubt)
+        return cls(Outlook.UNKNOWN, doubted.advice(), doubted=doubted)
 
 
 @dataclass(frozen=True, slots=True)

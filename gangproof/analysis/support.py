@@ -10,6 +10,8 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
+from gangproof.analysis.doubt_kinds import DoubtCode, doubt_from
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Cluster, Effect, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.empty_nodes import may_hold_minimum
 from reference.cluster.node import NODE_LOSS
@@ -78,7 +80,7 @@ class Support:
 
     def against_start(self, gang: str, *, at_once: bool = False) -> str:
         """Return why we cannot say that the gang starts, which it does in the model either ``at_once`` or later."""
-        return next((caveat.text for caveat in self.blocking(gang, at_once=at_once)), "")
+        return next(map(doubt_from, self.blocking(gang, at_once=at_once)), "")
 
     def blocking(self, gang: str, *, at_once: bool = False) -> Iterator[Caveat]:
         """Yield all the caveats that ``against_start`` could name."""
@@ -216,7 +218,7 @@ class Support:
     def against_refusal(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> str:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""
         if reason.code is ReasonCode.UNSUPPORTED:
-            return f"{name} is not modelled: {reason}"
+            return Diagnostic(DoubtCode.UNSUPPORTED_GANG, f"{name} is not modelled: {reason}")
         return self._held_blocker(name, reason) or self._against_cause(name, reason, is_hopeless=is_hopeless)
 
     def _against_cause(self, name: str, reason: Reason, *, is_hopeless: bool) -> str:
@@ -228,11 +230,13 @@ class Support:
         if reason.code in _BEHIND_OTHERS:
             for other, hold in self._holds.items():
                 if "check" in hold.details and self._gangs[other].holds_quota:
-                    return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
+                    text = f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
+                    return Diagnostic(DoubtCode.BEHIND_HOLD, text)
         if "after" in reason.details:
             for other, hold in self._holds.items():
                 if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
-                    return f"its pods are created only after those of {other}, which is on hold: {hold}"
+                    text = f"its pods are created only after those of {other}, which is on hold: {hold}"
+                    return Diagnostic(DoubtCode.BEHIND_HOLD, text)
         return ""
 
     @cached_property
@@ -245,13 +249,13 @@ class Support:
         for each in self._freeing:
             may_not_evict = Effect.SKIPS_EVICTION in each.effects and reason.code is ReasonCode.PREEMPTED
             if may_not_evict or (Effect.FREES_ROOM in each.effects and (each.gang == name or not is_hopeless)):
-                return each.text
+                return doubt_from(each)
         for each in self._caveats_of(name):
             is_unfiltered = Effect.SKIPS_FILTERS in each.effects and reason.code is ReasonCode.NO_NODE_FITS
             may_pass = Effect.SKIPS_ADMISSION in each.effects and reason.code in _NOT_ENQUEUED
             is_misplaced = Effect.MOVES_PODS in each.effects and not is_hopeless
             if is_unfiltered or may_pass or is_misplaced or self._may_admit(each, name, reason):
-                return each.text
+                return doubt_from(each)
         return ""
 
     def _affinity_to_other_work(self, name: str) -> str:
@@ -260,18 +264,19 @@ class Support:
             return ""
         others = [p.neighbours for p in cluster.running if p.application != name and p.lifetime is not Lifetime.SERVICE]
         others += [g.neighbours for app in cluster.applications if app.name != name for g in app.task_groups]
-        is_selected = any(selects(selector, other) for selector in selectors for other in others)
-        return f"{name} has pod affinity to other work, so the answer depends on timing" if is_selected else ""
+        if not any(selects(selector, other) for selector in selectors for other in others):
+            return ""
+        return Diagnostic(DoubtCode.AFFINITY, f"{name} has pod affinity to other work, so the answer depends on timing")
 
     def eviction_doubts(self) -> Iterator[str]:
         """Yield why we cannot say that every gang keeps its minimum."""
         shrinking = Effect.EVICTS | Effect.SPLITS_GANG
-        yield from (each.text for own in self._caveats.values() for each in own if each.effects & shrinking)
+        yield from (doubt_from(each) for own in self._caveats.values() for each in own if each.effects & shrinking)
         volcano = self._cluster.settings.volcano
         has_gangs = any(each.definition.is_gang and each.minimum > 1 for each in self._gangs.values())
         if has_gangs and self._waiting and (volcano is None or {"preempt", "reclaim"} & {*volcano.actions}):
             choosing = (each for each in self._caveats_of("") if Effect.CHOOSES_VICTIMS in each.effects)
-            yield from (f"{each.text}, and may choose victims" for each in choosing)
+            yield from (doubt_from(each, f"{each.text}, and may choose victims") for each in choosing)
         yield from self._lost_node_doubts()
 
     def _lost_node_doubts(self) -> Iterator[str]:
@@ -283,20 +288,21 @@ class Support:
         for pod in self._cluster.running:
             gang = self._gangs.get(pod.application)
             if pod.node in lost and gang and gang.definition.is_gang and gang.minimum > 1 and not pod.is_terminating:
-                yield f"{gang.name} has a pod on {pod.node}, whose taint {lost[pod.node].key} may evict it"
+                text = f"{gang.name} has a pod on {pod.node}, whose taint {lost[pod.node].key} may evict it"
+                yield Diagnostic(DoubtCode.LOST_NODE, text)
 
     def unread_work_doubts(self) -> Iterator[str]:
         """Yield why there may be waiting gangs that the model does not have."""
-        return (each.text for each in self._caveats.get("", ()) if each.subject in self._cluster.unread_work)
+        return (doubt_from(each) for each in self._caveats.get("", ()) if each.subject in self._cluster.unread_work)
 
     def uncompared_release(self) -> str:
         """Return why no violation that follows from the scheduler's rules is certain."""
         general = self._caveats.get("", ())
-        return next((each.text for each in general if each.code is CaveatCode.RELEASE_UNCOMPARED), "")
+        return next((doubt_from(each) for each in general if each.code is CaveatCode.RELEASE_UNCOMPARED), "")
 
     def quota_doubts(self) -> Iterator[str]:
         """Yield why we cannot say that every quota is honoured."""
-        return (each.text for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)
+        return (doubt_from(each) for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)
 
 
 def _awaits_earlier_jobs(gang: GangStatus) -> bool:

@@ -64,12 +64,15 @@ class Reason(str):
 
     code: ReasonCode
     details: Mapping[str, int | str]
+    first_clause: str
+    """The start of the text, for an answer that is short of room. It is the whole text, unless `clauses` made that."""
     has_gang_subject: bool = False
     """Whether the text follows the name of its gang, as ``holds 2 of 4 pods`` does."""
 
     def __new__(cls, text: str, code: ReasonCode = ReasonCode.OTHER, /, **details: int | str) -> Reason:
         reason = super().__new__(cls, one_line(text))
         reason.code, reason.details = code, details
+        reason.first_clause = text.first_clause if isinstance(text, Reason) else str(reason)
         return reason
 
     @classmethod
@@ -82,6 +85,20 @@ class Reason(str):
         reason = Reason(self, self.code, **self.details)
         reason.has_gang_subject = True
         return reason
+
+
+def clauses(first: str, *others: str) -> Reason:
+    """Join the parts of a reason with semicolons. Each part may itself have several clauses."""
+    text = Reason("; ".join((first, *others)))
+    text.first_clause = Reason.of(first).first_clause
+    return text
+
+
+def prefixed(opening: str, cause: str) -> Reason:
+    """Return the text of ``cause`` after ``opening``, which becomes a part of its first clause."""
+    text = Reason(opening + cause)
+    text.first_clause = one_line(opening) + Reason.of(cause).first_clause
+    return text
 
 
 MAY_EXIST: Final = "may_exist"

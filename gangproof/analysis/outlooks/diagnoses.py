@@ -231,6 +231,7 @@ class Outlooks:
             provided=provided,
             risk=self._risk(name) if provided or answer.likely is Outlook.WAIT else "",
             is_probable=answer.is_probable,
+            doubted=None if provided else answer.doubted,
         )
 
     def _conditions(self, name: str, answer: OutlookAnswer) -> tuple[Condition, ...]:

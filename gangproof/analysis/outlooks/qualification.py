@@ -59,17 +59,15 @@ class Qualification:
             if hold is not None and not self._may_outlast(name, hold):
                 return OutlookAnswer(Outlook.EXTERNAL, advice.next_step(hold))
             if (answer.likely and not answer.provided) or self._unconditional_doubts.against(name):
-                text = f"Unknown. In the model it starts after other work finishes, but {doubt}."
-                return OutlookAnswer(Outlook.UNKNOWN, text)
+                return OutlookAnswer.in_doubt("In the model it starts after other work finishes", doubt)
             answer = self._conditional_start(name, answer)
         elif answer.provided and self._doubts.unsure != self._unconditional_doubts.unsure:
             assumed_by_proof = (*self._no_leaks, *self._all_admitted)
             answer = replace(answer, provided=(*answer.provided, *assumed_by_proof))
 
         if claimed in (Outlook.NEVER, Outlook.STUCK):
-            doubt = self._against_refusal(name, claimed, cause)
-            if doubt:
-                return OutlookAnswer(Outlook.UNKNOWN, doubt)
+            if unknown := self._against_refusal(name, claimed, cause):
+                return unknown
             answer = self._with_own_timeout(name, answer)
 
         for stand_in in stand_in_caveats(self._analysis.cluster, self._analysis.policy):
@@ -78,15 +76,15 @@ class Qualification:
                 return OutlookAnswer(Outlook.UNKNOWN, text)
         return answer
 
-    def _against_refusal(self, name: str, claimed: Outlook, cause: Reason) -> str:
-        """Say why a gang that stays pending in the model may start, or return ""."""
+    def _against_refusal(self, name: str, claimed: Outlook, cause: Reason) -> OutlookAnswer | None:
+        """Return UNKNOWN if a gang that stays pending in the model may start."""
         is_hopeless = claimed is Outlook.NEVER
         awaited = self._pools.awaited(name, alone=is_hopeless)
         if awaited:
-            return f"Only with more nodes. {capitalised(awaited)}."
+            return OutlookAnswer(Outlook.UNKNOWN, f"Only with more nodes. {capitalised(awaited)}.")
         support = self._separate_jobs.narrowed(self._support, name, self._witness(name, claimed))
         doubt = support.against_refusal(name, cause, is_hopeless=is_hopeless)
-        return f"Unknown. In the model it stays pending, but {doubt}." if doubt else ""
+        return OutlookAnswer.in_doubt("In the model it stays pending", doubt) if doubt else None
 
     def _with_own_timeout(self, name: str, answer: OutlookAnswer) -> OutlookAnswer:
         """Add how the gang's own timeout ends its wait."""

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from gangproof.analysis.by_design import holds_by_design
+from gangproof.analysis.doubt_kinds import DoubtCode, doubt_from
 from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.separate_jobs import SeparateJobs
 from gangproof.analysis.support import Support, is_deliberate, is_permanent, unhealthy_nodes
@@ -17,6 +18,7 @@ from gangproof.analysis.verification.inventory import listed, may_stay, needs_pe
 from gangproof.analysis.verification.results import Question, Result, Verdict
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Reason, ReasonCode, RunningPod
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Transitions, variants
@@ -87,7 +89,7 @@ def _against_starts(names: list[str], analysis: Analysis, budget: Budget) -> Ite
         if doubt := analysis.support.against_start(name, at_once=analysis.present().has_started(name)):
             yield doubt
     if names:
-        yield from (each.text for each in analysis.contradictions(budget) if each.gang in names)
+        yield from (doubt_from(each) for each in analysis.contradictions(budget) if each.gang in names)
 
 
 def _lacks_pods(gang: Gang, hold: Reason) -> bool:
@@ -98,15 +100,17 @@ def _held_parts(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator
     short = [name for name, hold in holds.items() if _lacks_pods(gangs[name], hold)]
     spaces = Counter(gangs[name].definition.namespace for name in short if gangs[name].status.minimum > 1)
     if names := [name for name in short if spaces[gangs[name].definition.namespace] > 1]:
-        yield f"{listed(names)} each have only some of their pods; a rollout or a ResourceQuota may keep it that way"
+        text = f"{listed(names)} each have only some of their pods; a rollout or a ResourceQuota may keep it that way"
+        yield Diagnostic(DoubtCode.ON_HOLD, text)
 
 
 def _held_gangs(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[str]:
     for name, hold in holds.items():
         if gangs[name].pods:
-            yield f"{name} is on hold with a part of its minimum bound, and may never get the rest"
+            text = f"{name} is on hold with a part of its minimum bound, and may never get the rest"
+            yield Diagnostic(DoubtCode.ON_HOLD, text)
         if not is_deliberate(hold) and (_lacks_pods(gangs[name], hold) or hold.code is not ReasonCode.SHORT_OF_PODS):
-            yield f"{name} has not reached the scheduler: {hold}"
+            yield Diagnostic(DoubtCode.ON_HOLD, f"{name} has not reached the scheduler: {hold}", subject=hold.code)
 
 
 def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
@@ -122,7 +126,8 @@ def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
             names = [each.subjects[0] for each in rest.optional if each.subjects[0] in drivers] if rest else []
             if names[1:]:
                 text = f"{listed(names)} are Spark drivers whose executors are not in the input"
-                yield f"{text}; executors as large as the drivers can find no room"
+                text += "; executors as large as the drivers can find no room"
+                yield Diagnostic(DoubtCode.MISSING_EXECUTORS, text)
     except Exhausted as error:
         yield str(error)
 
@@ -170,8 +175,10 @@ def _against_refusal(
     try:
         awaited = pools.awaited(name, alone=is_hopeless)
     except Exhausted as error:
-        return f"an autoscaler may add nodes, and {error}"
-    return awaited or support.against_refusal(name, why, is_hopeless=is_hopeless)
+        return Diagnostic(DoubtCode.NEW_NODES, f"an autoscaler may add nodes, and {error}")
+    if awaited:
+        return Diagnostic(DoubtCode.NEW_NODES, awaited)
+    return support.against_refusal(name, why, is_hopeless=is_hopeless)
 
 
 def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: set[str]) -> Iterator[Caveat]:

@@ -79,7 +79,10 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The answer to one question. ``summary`` gives the proof, the first violation or the reason for no answer."""
+    """The answer to one question. ``summary`` gives the proof, the first violation or the reason for no answer.
+
+    That reason has a kind, which `gangproof.analysis.doubt_kinds.kind_of` returns.
+    """
 
     question: Question
     verdict: Verdict

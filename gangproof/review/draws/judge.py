@@ -10,6 +10,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
+from gangproof.analysis.doubt_kinds import doubt_from
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.profiles.registry import default_policy
@@ -53,7 +54,7 @@ class Judgement:
         """Why it may have further flaws."""
         unknown = (result for result in self.results.values() if result.verdict is Verdict.UNKNOWN)
         reasons = [_TOO_MANY_ORDERS if result.likely else result.summary for result in unknown]
-        return [*reasons, *(caveat.text for caveat in self.loop_doubts)]
+        return [*reasons, *map(doubt_from, self.loop_doubts)]
 
     @property
     def flaws(self) -> list[Flaw]:

@@ -5,12 +5,12 @@ from __future__ import annotations
 import bisect
 import contextlib
 import itertools
-import re
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from gangproof.analysis.doubt_kinds import kind_of
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.analysis.verification.budget import time_left, time_share
 from gangproof.review.draws.drawing import Drawer
@@ -27,8 +27,6 @@ _TIME_TO_KEEP: Final = 3 / 4
 """The share of the time left at that flaw which remains for shrinking, and for settings."""
 _MAX_FAILED_SEARCHES: Final = 3
 """One workload that stays undecided keeps the test from passing. A few more searches may still find a violation."""
-_PARTICULARS: Final = re.compile(r"\S*[\d/]\S*")
-"""Names of gangs and numbers, in which two reasons of one kind differ."""
 
 
 @dataclass(slots=True)
@@ -42,7 +40,7 @@ class Tally:
     """The workloads with an unknown verdict and no flaw."""
     unknown: defaultdict[Question, list[Workload]] = field(default_factory=lambda: defaultdict(list))
     """The workloads that leave each question open, even if they violate another."""
-    reasons: dict[str, list[str]] = field(default_factory=dict)
+    reasons: dict[Hashable, list[str]] = field(default_factory=dict)
     """For each kind of reason, the reasons of the undecided workloads."""
     timed_out: bool = False
     untested: list[Pool] = field(default_factory=list)
@@ -78,12 +76,7 @@ class Tally:
         if not judgement.flaws and judgement.doubts:
             self.undecided.add(workload)
             reason = judgement.doubts[0]
-            self.reasons.setdefault(_kind_of(reason), []).append(reason)
-
-
-def _kind_of(reason: str) -> str:
-    words = _PARTICULARS.sub("", reason).split()
-    return " ".join(word for word in words if word not in ("and", "is", "are"))
+            self.reasons.setdefault(kind_of(reason), []).append(str(reason))
 
 
 def try_workloads(

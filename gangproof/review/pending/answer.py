@@ -125,7 +125,7 @@ def _one(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[B
     if found.status is Status.UNKNOWN and report.pending:
         yield Headline(f"UNKNOWN: {report.pending[0].reason}.")
         yield from (Lines([line]) for line in evidence(report.pending[0]))
-        yield Lines([f"Will it start? {_without_repeated_doubt(report.pending[0])}"])
+        yield Lines([f"Will it start? {report.pending[0].advice_after_reason}"])
         if constraints := [each.text for each in found.blocking if each.kind is not Kind.SCHEDULER]:
             yield _list("In the model, these constraints together block it:", constraints)
         return
@@ -135,11 +135,6 @@ def _one(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[B
             yield Labelled("The cluster reports", Quotation(report.message))
         return
     yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found, verbose)
-
-
-def _without_repeated_doubt(gang: Diagnosis) -> str:
-    start, _, doubt = gang.advice.partition(", but ")
-    return f"{start}." if doubt and gang.reason.startswith(doubt) else gang.advice
 
 
 def _fits(report: PendingRecord, found: Explanation) -> Iterator[Block]:
@@ -207,11 +202,10 @@ def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[Block]:
     for number, (first, *others) in enumerate(shown):
         progress = "" if "placeholders" in first.reason.details else _progress(first)
         yield Bullets([f"{about(first.gang + progress, first.reason)}."])
-        lines = list(_advice(first)) if size.advised is None or number < size.advised else []
+        is_repeated = bool(first.provided) and number > 0 and first.advice == shown[number - 1][0].advice
+        lines = list(_advice(first, is_repeated=is_repeated)) if size.advised is None or number < size.advised else []
         if not lines and first.provided and number == 0:
             lines.append(f"Will waiting help? {first.advice}")
-        elif first.provided and number and first.advice == shown[number - 1][0].advice:
-            lines = [line.replace(first.advice, "As above.") for line in lines]
         lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []
         if others:
             lines.append(f"Similar cause: {series([e.gang for e in others], _SHOWN if size.causes else len(others))}.")
@@ -235,13 +229,13 @@ def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
     return sorted(groups, key=lambda own: leading[own[0].reason.code] is not own[0])
 
 
-def _advice(gang: Diagnosis) -> Iterator[str]:
+def _advice(gang: Diagnosis, *, is_repeated: bool) -> Iterator[str]:
     """Advice that only repeats the heading is left out."""
     if gang.risk:
         yield f"It {gang.risk}."
     is_plain = gang.outlook is Outlook.WAIT or (gang.likely is Outlook.WAIT and gang.is_probable and not gang.risk)
     if gang.after_timeouts or gang.times_out or gang.provided or not is_plain:
-        yield f"Will waiting help? {_without_repeated_doubt(gang)}"
+        yield f"Will waiting help? {'As above.' if is_repeated else gang.advice_after_reason}"
     if is_plain and not gang.after_timeouts and gang.holders and "holder" not in gang.reason.details:
         yield f"Held by {_holders(gang, 2)}."
 

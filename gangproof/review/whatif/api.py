@@ -38,6 +38,7 @@ from gangproof.runtime.progress import shows_progress
 from reference.cluster import Cluster
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model
+from reference.dynamics.recreated import original_name, recreated_name
 from reference.errors import InputCode, InputError, input_warning, sample
 from reference.manifests import System
 from reference.parsing.pipes import pipes_read_once
@@ -213,7 +214,7 @@ def _timed(answer: GangAnswer, found: Changed, forecast: Forecast, known: Durati
 def _in_one_step(found: Changed, after: Model) -> Rollout:
     """The supposed changes are one step, which meets the same races as the last step of a fix."""
     before = Forecast(found.before, 0)
-    returning = {*found.requeued, *(f"{name} (recreated)" for name in found.requeued)}
+    returning = {*found.requeued, *map(recreated_name, found.requeued)}
     last = Version(lambda: after, returning=returning, arriving=found.submitted)
     return Rollout([Version(lambda: before.analysis.model), last], before.backing_off)
 
@@ -265,7 +266,7 @@ def _compared(found: Changed, forecast: Forecast, seconds: float) -> Changes:
     at_risk = (Change("gang", name, "running", "may be lost", why, True) for name in found.may_be_lost)
     effects = (
         replace(each, name=name, before="running", regression=each.after in ("pending", _MAY_BE_PENDING))
-        if (name := each.name.removesuffix(" (recreated)")) != each.name and name in found.requeued
+        if (name := original_name(each.name)) != each.name and name in found.requeued
         else each
         for each in _with_races(compared.effects, forecast)
     )

@@ -19,6 +19,7 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from reference.cluster import Caveat, Cluster, Effect, Operator, RunningPod
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Action, Event, Model, State, Transitions
+from reference.dynamics.recreated import recreated_name
 from reference.errors import sample
 from reference.manifests.core.constraints import NODE_NAME, read_constraints
 from reference.manifests.core.pods import Pod
@@ -74,7 +75,7 @@ def _unbound_daemons(source: Source, nodes: Sequence[str]) -> set[Pod]:
 
 def _returning(state: State, owners: set[str]) -> set[str]:
     waiting = {name for name, gang in state.gangs.items() if gang.left} | {pod.name for pod in state.base.foreign}
-    return {name for name in owners if not waiting.isdisjoint((name, f"{name} (recreated)"))}
+    return {name for name in owners if not waiting.isdisjoint((name, recreated_name(name)))}
 
 
 def _cluster_after(model: Model, state: State, gone: Sequence[RunningPod]) -> Cluster:

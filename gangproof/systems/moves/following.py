@@ -21,6 +21,7 @@ from reference.cluster import Assignment, Move, Placement, Reason, RunningPod
 from reference.cluster.edits import with_foreign
 from reference.cluster.status import is_whole
 from reference.dynamics import Action, Event, Gang, Model, State, Transitions
+from reference.dynamics.recreated import original_name, recreated_name
 from reference.errors import series
 
 
@@ -196,7 +197,7 @@ class Following:
             gang = point.state.gangs.get(victim.application) if victim else None
             if eviction.preemptor and (eviction.victim in self._bound.by_name or (gang and gang.losses)):
                 names = (eviction.preemptor, gang.name if gang else eviction.victim)
-                return Failure(" preempts ".join(name.removesuffix(" (recreated)") for name in names))
+                return Failure(" preempts ".join(map(original_name, names)))
         return None
 
     def _unplaced(self, point: Progress) -> Failure | None:
@@ -206,7 +207,7 @@ class Following:
 
         pods = {pod.name: pod for batch in point.batches for pod in batch.returning if lacks_node(pod)}
         cause = point.state.causes.get(_next_gang(point.state, pods[min(pods)]), "") if pods else ""
-        return _no_node(pods, str(cause).partition("; ")[0])
+        return _no_node(pods, Reason.of(cause).first_clause)
 
     def failure(self, end: Progress) -> Failure | None:
         """Return None if the run that ends here has placed every replacement and started the gang."""
@@ -218,7 +219,7 @@ class Following:
         grown = (name for name, old in end.before.items() if name in gangs and len(gangs[name].pods) > len(old.pods))
         if rivals := tuple(name for name in grown if name != self._gang):
             return Failure(f"the room goes to {series(rivals, 2)}", rivals=rivals)
-        cause = str(end.state.causes.get(self._gang, "it lacks pods")).partition("; ")[0]
+        cause = Reason.of(end.state.causes.get(self._gang, "it lacks pods")).first_clause
         return Failure(f"{self._gang} still waits: {cause}")
 
     def _has_started(self, state: State, name: str) -> bool:
@@ -270,7 +271,7 @@ def _pods_in(state: State) -> dict[str, RunningPod]:
 
 def _next_gang(state: State, pod: RunningPod) -> str:
     """Return the gang of the pod's replacement. That of a single pod is a new one."""
-    single = f"{pod.name} (recreated)"
+    single = recreated_name(pod.name)
     return single if single in state.gangs else pod.application
 
 

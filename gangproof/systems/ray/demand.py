@@ -19,7 +19,7 @@ from gangproof.systems.ray.forecast import Fate, Forecast, Starts, describe
 from gangproof.systems.ray.pins import pin_of, unpinned, without_pins
 from gangproof.systems.ray.releases import release_caveats
 from reference.cluster import Reason, ReasonCode
-from reference.cluster.reasons import CaveatCode
+from reference.cluster.reasons import CaveatCode, clauses
 from reference.errors import sample
 from reference.framework.reasons import reworded
 from reference.schedulers.ray.amounts import amount_text
@@ -245,7 +245,7 @@ class RayAnalysis:
         reason = why_infeasible(self.dynamics, self.reply, demand)
         if self.export.autoscales or self.export.hides_node_types or reason.code is not ReasonCode.QUOTA:
             return reason
-        return reworded(reason, f"{reason}; enableInTreeAutoscaling is off")
+        return reworded(reason, clauses(reason, "enableInTreeAutoscaling is off"))
 
     def _starts_with_autoscaler(self, index: int) -> bool:
         dynamics = Dynamics(replace(self._declared, gangs=self.request.gangs))

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.reasons import clauses
 from reference.framework.reasons import reworded
 from reference.framework.scores import MAX_SCORE
 from reference.framework.ties import NodeChoices
@@ -139,8 +140,10 @@ class Algorithm:
         if not candidates:
             self.tried.append(Tried(group.name, "", is_choice=True))
             key = group.topology_key
-            text = f"0/{len(domains)} domains of {key} are available; in {domains[-1][0]}: " if domains else ""
-            reason = reworded(failed.reason, text + failed.reason, ReasonCode.NO_TOPOLOGY_DOMAIN, key=key)
+            text = failed.reason
+            if domains:
+                text = clauses(f"0/{len(domains)} domains of {key} are available", f"in {domains[-1][0]}: {text}")
+            reason = reworded(failed.reason, text, ReasonCode.NO_TOPOLOGY_DOMAIN, key=key)
             return Result(Code.UNSCHEDULABLE, reason=reason, steps=failed.steps)
         self._score(group, candidates)
         most = max(candidate.score for candidate in candidates)
@@ -218,7 +221,7 @@ class Algorithm:
             status = placement_feasible(group.least, remaining, scheduled)
             if status is Code.UNSCHEDULABLE:
                 few = _too_few(group.least, remaining, scheduled)
-                reason = reworded(missing, f"{few}; {missing}" if pod.pod_group else missing) if missing else few
+                reason = reworded(missing, clauses(few, missing) if pod.pod_group else missing) if missing else few
                 return Result(Code.UNSCHEDULABLE, reason=reason, steps=tuple(steps))
         if not group.pods:  # only the scheduled pods count
             status = placement_feasible(group.least, 0, scheduled)
@@ -247,7 +250,7 @@ class Algorithm:
             elif not missing:
                 missing = reworded(result.reason, f"group {child.name.rpartition('|')[2]}: {result.reason}")
             if placement_feasible(group.least, remaining, feasible) is Code.UNSCHEDULABLE:
-                reason = reworded(missing, f"minGroupCount {group.least} cannot be met; {missing}")
+                reason = reworded(missing, clauses(f"minGroupCount {group.least} cannot be met", missing))
                 return Result(Code.UNSCHEDULABLE, reason=reason, steps=tuple(steps))
         if placement_feasible(group.least, 0, feasible) is not Code.SUCCESS:
             return Result(Code.UNSCHEDULABLE, reason=f"minGroupCount {group.least} cannot be met: no children")

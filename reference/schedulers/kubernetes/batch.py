@@ -28,6 +28,7 @@ from reference.cluster import (
 )
 from reference.cluster.features import Feature, gang_features
 from reference.cluster.fewer_features import reduce_to
+from reference.cluster.reasons import clauses
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.status import is_whole
 from reference.errors import InputError
@@ -372,7 +373,7 @@ class _Run:
             if not gang.is_whole():
                 reason = Reason.of(gang.reason)
                 if leaving and reason.code in (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN):
-                    text = f"{reason}; terminating pods ({leaving}) still hold resources"
+                    text = clauses(reason, f"terminating pods ({leaving}) still hold resources")
                     reason = reworded(reason, text, terminating=leaving)
                 pending[gang.app.name] = reason
         assignments = sorted(each for gang in self.gangs for each in gang.assignments())

@@ -22,6 +22,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from reference.cluster.reasons import clauses
 from reference.framework.reasons import reworded
 from reference.schedulers.kubernetes.algorithm import Assignment, Result
 from reference.schedulers.kubernetes.api import Condition, Reason
@@ -119,7 +120,7 @@ class CycleEndings:
         else:
             self._queue.set_aside(cycle.entry)
         self._gate.drop_if_done(root)
-        text = f"{result.reason}; preemption: {preemption.failure}"
+        text = clauses(result.reason, f"preemption: {preemption.failure}")
         reason = reworded(result.reason, text, preemption=preemption.failure)
         return Record(
             EventName.CYCLE,

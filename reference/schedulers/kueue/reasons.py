@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import resource_name, show
+from reference.cluster.reasons import clauses, prefixed
 from reference.cluster.settings.kueue import KueueChange, PreemptionPolicy, Workload
 from reference.errors import sample
 from reference.schedulers.kueue.admission import Admission
@@ -69,7 +70,8 @@ def why_no_quota(run: Admission, workload: WorkloadState, unready: Sequence[str]
         return found.no_domain
     if found.shortages:
         return _shortage(run, workload, found)
-    return Reason(f"no flavor of {queue} is eligible: {'; '.join(found.mismatches)}", ReasonCode.REJECTED, queue=queue)
+    mismatches = clauses(*found.mismatches) if found.mismatches else ""
+    return Reason(prefixed(f"no flavor of {queue} is eligible: ", mismatches), ReasonCode.REJECTED, queue=queue)
 
 
 def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Reason:
@@ -100,7 +102,7 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
             f"flavor {found.passed_over[0]} fits by borrowing, but flavorFungibility.preference "
             "PreemptionOverBorrowing passes it over (fixed in Kueue 0.18.5 and 0.19.1)"
         )
-    text = f"insufficient quota in {queue.spec.name}: {'; '.join((*parts, *found.mismatches))}"
+    text = prefixed(f"insufficient quota in {queue.spec.name}: ", clauses(*parts, *found.mismatches))
     return Reason(text, ReasonCode.QUOTA_HELD if held else ReasonCode.QUOTA, queue=queue.spec.name, **details)
 
 

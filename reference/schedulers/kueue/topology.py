@@ -10,6 +10,7 @@ from reference.cluster import PODS, Cluster, Constraints, Node, Reason, ReasonCo
 from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
 from reference.cluster.gang import with_one_pod
 from reference.cluster.node import NODE_LOSS
+from reference.cluster.reasons import clauses
 from reference.cluster.settings.kueue import (
     Domain,
     KueueChange,
@@ -327,7 +328,8 @@ class _Search:
         details = {"flavor": flavor, "pod_set": self.pod_set.name}
         if leaves.lacking:
             missing, nodes = min(leaves.lacking.items(), key=lambda each: (len(each[0]), -len(each[1])))
-            text += f"; Kueue ignores {sample(nodes, 3)} for lack of the topology label {', '.join(missing)}"
+            ignored = f"Kueue ignores {sample(nodes, 3)} for lack of the topology label {', '.join(missing)}"
+            text = clauses(text, ignored)
             details["missing_label"] = missing[0]
         elif not leaves.capacity:
             text += f" (no node has its nodeLabels {', '.join(map('='.join, self.flavor.node_labels))})"

@@ -39,6 +39,7 @@ from reference.cluster import (
     TaskGroup,
     TopologyConstraint,
 )
+from reference.cluster.reasons import clauses
 from reference.framework.reasons import pod_of
 from reference.schedulers.packing.node_rules import NodeRule, Rule, ScoreRule, by_product, by_score, left_over
 from reference.schedulers.packing.node_table import Ask, Cell, Mask, NodeTable, Row, Shape
@@ -54,8 +55,10 @@ def why_no_room(app: Application, placed: int) -> Reason:
     """Return the reason of a gang for which a heuristic found nodes for only the first ``placed`` pods."""
     ends = itertools.accumulate(group.min_member for group in app.task_groups)
     group = next(group.name for group, end in zip(app.task_groups, ends, strict=True) if end > placed)
-    text = f"only {placed} of {app.members} pods fit; no node for another" if placed else "no node for a"
-    return Reason(f"{text} {pod_of(group)}", ReasonCode.NO_NODE_FITS, task_group=group, fit=placed, minimum=app.members)
+    text = f"no node for {'another' if placed else 'a'} {pod_of(group)}"
+    if placed:
+        text = clauses(f"only {placed} of {app.members} pods fit", text)
+    return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, fit=placed, minimum=app.members)
 
 
 class Room(NodeTable):

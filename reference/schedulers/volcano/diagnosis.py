@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Final
 
 from reference.cluster import Reason, ReasonCode, total
+from reference.cluster.reasons import clauses
 from reference.errors import sample
 from reference.framework.reasons import node_count, pod_of, reworded
 from reference.schedulers.volcano.actions.preempt import Preemption
@@ -57,7 +58,7 @@ class Diagnosis:
         if int(cause.details.get("needed", 0)) > int(cause.details.get("limit", sys.maxsize)):
             return cause  # no eviction raises a limit
         remark, details = self._eviction_doubts(job)
-        return reworded(cause, f"{cause}; {remark}", **details) if remark else cause
+        return reworded(cause, clauses(cause, remark), **details) if remark else cause
 
     def _cause(self, job: Job) -> Reason:
         if job.name not in self._causes:
@@ -82,7 +83,7 @@ class Diagnosis:
             state = "runs with less than its minResources"
         else:
             state = _HOLDER_IS.get((self._snapshot.gangs[holder.name].hold or self._cause(holder)).code, "cannot start")
-        text = f"{refusal}; job {holder.name} holds {quantity(resource, amount)} of that quota and {state}"
+        text = clauses(refusal, f"job {holder.name} holds {quantity(resource, amount)} of that quota and {state}")
         code = ReasonCode.QUOTA_HELD if refusal.code is ReasonCode.QUOTA else refusal.code
         return reworded(refusal, text, code, holder=holder.name)
 

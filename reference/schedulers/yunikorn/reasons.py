@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from reference.cluster import Application, SortPolicy
 from reference.cluster.amounts import resource_name, show
-from reference.cluster.reasons import Reason, ReasonCode
+from reference.cluster.reasons import Reason, ReasonCode, clauses
 from reference.framework.reasons import node_count, pod_of, reworded
 from reference.schedulers.yunikorn.queues import Shortage
 
@@ -31,7 +31,7 @@ def why_rejected(core: PartitionState, application: Application) -> Reason | Non
 def why_timed_out(core: PartitionState, app: TrackedApplication) -> Reason:
     """Return how far a gang came and what stopped it. Call it before the timer fires."""
     bound, members, cause = len(app.placeholders), app.application.members, _why_no_placeholder(core, app)
-    return timed_out(cause, f"placeholder timeout: {bound} of {members} reserved; {cause}", bound, members)
+    return timed_out(cause, clauses(f"placeholder timeout: {bound} of {members} reserved", cause), bound, members)
 
 
 def why_pending(core: PartitionState, app: TrackedApplication) -> Reason:
@@ -54,9 +54,10 @@ def why_pending(core: PartitionState, app: TrackedApplication) -> Reason:
         most = full.queue.max_applications or 0
         text = f"cannot start: queue {full.name} runs {full.begun} gangs, maxapplications is {most}"
         return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=full.name, limit=most)
-    reserved = f"{len(app.placeholders)} of {app.application.members} reserved; " if app.begun else ""
     cause = _why_no_placeholder(core, app)
-    return reworded(cause, f"{reserved}{cause}")
+    if not app.begun:
+        return cause
+    return reworded(cause, clauses(f"{len(app.placeholders)} of {app.application.members} reserved", cause))
 
 
 def _why_no_placeholder(core: PartitionState, app: TrackedApplication) -> Reason:

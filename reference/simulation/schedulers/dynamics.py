@@ -11,6 +11,7 @@ from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
 from reference.dynamics.pod_loss import PAST_DEADLINE
+from reference.dynamics.recreated import original_name
 from reference.dynamics.scheduler import TimerKind
 from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
@@ -237,11 +238,7 @@ class DynamicsScheduler:
     def _group(self, job: str, gang: str, pod: RunningPod) -> str:
         known = self._members[job][1] if job in self._members else {}
         gangs = len(self._model.workloads[self._workloads[job]].gangs)
-        return (
-            known.get(pod.name)
-            or known.get(gang.removesuffix(" (recreated)"))
-            or group_name(gangs, gang, pod.task_group)
-        )
+        return known.get(pod.name) or known.get(original_name(gang)) or group_name(gangs, gang, pod.task_group)
 
     def _differences(self) -> Iterator[Change]:
         present, lost = self._open_pods(), Counter[str]()

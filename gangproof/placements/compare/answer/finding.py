@@ -12,7 +12,7 @@ from gangproof.output.document import Block, Bullets, Code, Labelled, Medium, On
 from gangproof.output.text import WIDTH
 from gangproof.placements.compare.record import Compared
 from gangproof.systems.moves.results import AdvisedPlan
-from reference.cluster import Cluster
+from reference.cluster import Cluster, Reason
 from reference.errors import series
 from solver_placement.comparison.regrets import Regret
 from solver_placement.comparison.results import PolicyResult
@@ -128,8 +128,8 @@ class Subject:
 
     def reason(self, gang: str) -> str:
         """Return why the policy leaves a gang pending, as a sentence."""
-        reason = str(self.result.placement.pending[gang])
-        return f"{gang}: {reason.partition('; ')[0] if self.brief and '(' not in reason else reason}."
+        reason = Reason.of(self.result.placement.pending[gang])
+        return f"{gang}: {reason.first_clause if self.brief else reason}."
 
 
 def verb(gangs: Sequence[str], plural: str) -> str:

@@ -9,7 +9,7 @@ cause, such as "placeholder timeout: 3 of 4 reserved; " followed by why the four
 
 from __future__ import annotations
 
-from reference.cluster.reasons import Reason
+from reference.cluster.reasons import Reason, clauses
 from reference.framework.reasons import reworded
 from reference.schedulers.yunikorn.current.gang import Gang
 from reference.schedulers.yunikorn.current.gang_shim import GangShim
@@ -31,15 +31,16 @@ def why_not_running(shim: GangShim, name: str) -> Reason:
     cause, bound, members = _cause(shim, gang), len(gang.bound), gang.needed.total()
     # A gang that has timed out without ending has gone on as ordinary pods. It may have lost some to a preemption.
     if gang.timed_out and cause is gang.preempted:
-        return reworded(cause, f"{cause}; {gang.timed_out}")
+        return reworded(cause, clauses(cause, gang.timed_out))
     if gang.timed_out:
-        text = f"placeholder timeout, resumed without its gang (Soft): {bound} of {members} pods run; {cause}"
-        return timed_out(cause, text, bound, members)
+        text = f"placeholder timeout, resumed without its gang (Soft): {bound} of {members} pods run"
+        return timed_out(cause, clauses(text, cause), bound, members)
     if gang.unreserved:  # it still waits for placeholders, so their size is not the problem yet
         return cause
     for group in gang.missing():
         if (name, group) in shim.undersized:
-            return reworded(cause, f"pods of {group} are larger than their placeholders, which are released; {cause}")
+            text = f"pods of {group} are larger than their placeholders, which are released"
+            return reworded(cause, clauses(text, cause))
     return cause
 
 
@@ -47,7 +48,7 @@ def why_timed_out(shim: GangShim, gang: Gang) -> Reason:
     """Return the reason for a placeholder timeout that is about to fire, while the gang still has its pods."""
     cause, bound = _cause(shim, gang), len(gang.bound)
     members = sum(group.min_member for group in gang.groups.values())
-    return timed_out(cause, f"placeholder timeout: {bound} of {members} reserved; {cause}", bound, members)
+    return timed_out(cause, clauses(f"placeholder timeout: {bound} of {members} reserved", cause), bound, members)
 
 
 def _cause(shim: GangShim, gang: Gang) -> Reason:

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable
 
 from reference.cluster import NOTHING
-from reference.cluster.reasons import Reason, ReasonCode
+from reference.cluster.reasons import Reason, ReasonCode, clauses
 from reference.errors import sample
 from reference.framework.reasons import pod_of, reworded
 from reference.schedulers.yunikorn.current.application import Application, Obstacle, Request
@@ -33,7 +33,7 @@ def why_waiting(partition: PartitionState, app: Application, ask: Request) -> Re
     obstacle = _obstacle(partition, app, ask)
     if obstacle is None:
         return reason
-    return reworded(reason, f"{reason}; {obstacle.value}", preemption=obstacle.name.lower())
+    return reworded(reason, clauses(reason, obstacle.value), preemption=obstacle.name.lower())
 
 
 def _why_no_room(partition: PartitionState, app: Application, ask: Request, group: str) -> Reason:
