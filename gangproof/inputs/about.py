@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -10,8 +10,11 @@ from gangproof.analysis.profiles.registry import release_of
 from gangproof.analysis.profiles.releases import Release
 from gangproof.output.answer import Answer
 from gangproof.runtime.diagnostic import Diagnostic, with_code
-from reference.cluster import Cluster
+from gangproof.runtime.display_names import DisplayNames
+from reference.cluster import Cluster, Placement
 from reference.errors import InputCode
+from reference.framework.findings import Check, Finding
+from reference.framework.registry import is_external
 
 DESIGN_POLICY: Final = "yunikorn"
 DESIGN: Final = "design of 2020/21"
@@ -60,6 +63,16 @@ class AboutCluster(Answer):
         return self.snapshot.owners()
 
     @property
-    def display_names(self) -> dict[str, str]:
+    def display_names(self) -> DisplayNames:
         """The owners that text shows in place of generated names."""
-        return self.snapshot.display_names()
+        return self.snapshot.display_names().quoting(self._texts_of_policies())
+
+    def _texts_of_policies(self) -> Iterable[str]:
+        """Return what the user's own policies and properties have said, if the answer shows that."""
+        return ()
+
+
+def texts_of_user(policy: str, placement: Placement, findings: Iterable[Finding]) -> list[str]:
+    """Return the reasons that a user's own policy has given, and the messages of the user's properties."""
+    reasons = placement.pending.values() if is_external(policy) else ()
+    return [*reasons, *(finding.message for finding in findings if finding.rule is Check.PROPERTY)]

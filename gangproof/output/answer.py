@@ -29,7 +29,6 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from gangproof.output.diagnostics import alarm_of, likely_mistakes_of, unsaid
 from gangproof.output.document import Block, Headline, Lines, Medium, edited
 from gangproof.output.json_views import plain
-from gangproof.output.owners import owner_names
 from gangproof.output.short_repr import short_repr
 from gangproof.output.text import to_text
 
@@ -151,10 +150,10 @@ def _warnings(texts: Iterable[str]) -> Lines:
 def _with_owners(result: Answer, blocks: list[Block]) -> list[Block]:
     """Name gangs as their users know them. A controller may have generated a name from the UID of the user's job.
 
-    A result about a cluster has ``display_names``, from each such name to that of its owner. Others stay as they are.
+    A result about a cluster has `DisplayNames` as ``display_names``. Other results stay as they are.
     """
     names = getattr(result, "display_names", None)
-    return list(edited(blocks, owner_names(names))) if names else blocks
+    return list(edited(blocks, names.in_text)) if names else blocks
 
 
 def to_json(result: object, *, property: str | None = None) -> dict[str, Any]:

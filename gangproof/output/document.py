@@ -19,12 +19,6 @@ _TONES: Final = {
 }
 
 
-class Quotation(str):
-    """Text that we did not write, such as a scheduler's message. `edited` leaves it as it is."""
-
-    __slots__ = ()
-
-
 @dataclass(frozen=True, slots=True)
 class Status:
     """A verdict in a cell of a table. HTML gives it a colour."""
@@ -302,13 +296,8 @@ type Block = (
 
 
 def edited(blocks: Iterable[Block], edit: Callable[[str], str]) -> Iterator[Block]:
-    """Yield the blocks with ``edit`` applied to their prose and cells. Code and each `Quotation` stay as they are."""
-
-    def edit_own(text: str) -> str:
-        return text if isinstance(text, Quotation) else edit(text)
-
-    for block in blocks:
-        yield _edited(block, edit_own)
+    """Yield the blocks with ``edit`` applied to their prose and cells. Code stays as it is."""
+    return (_edited(block, edit) for block in blocks)
 
 
 def _edited(block: Block, edit: Callable[[str], str]) -> Block:
@@ -322,9 +311,7 @@ def _edited(block: Block, edit: Callable[[str], str]) -> Block:
         case Timed(Headline(text, status)):
             return replace(block, opening=Headline(edit(text), status))
         case Table(_, rows):
-            cells = [
-                [cell if isinstance(cell, Status | Quotation) else edit(str(cell)) for cell in row] for row in rows
-            ]
+            cells = [[cell if isinstance(cell, Status) else edit(str(cell)) for cell in row] for row in rows]
             return replace(block, rows=cells)
         case Bullets(items):
             return Bullets([edit(item) for item in items])

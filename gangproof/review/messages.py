@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.output.document import Quotation
 
 
 def evidence(gang: Diagnosis) -> list[str]:
     """Return the scheduler's own message, unless the reason quotes it."""
-    return [] if gang.message in str(gang.reason) else [Quotation(f"The cluster reports: {gang.message}")]
+    return [] if gang.message in str(gang.reason) else [f"The cluster reports: {gang.message}"]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -15,6 +14,7 @@ from gangproof.review.checks import Check
 from gangproof.review.difference import Changes
 from gangproof.review.draws.results import Draws
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.display_names import DisplayNames
 from reference.cluster import Caveat
 
 
@@ -110,9 +110,10 @@ class ReviewRecord(Answer):
         return [refusal for review in self.reviews for refusal in review.placed.refusals]
 
     @property
-    def display_names(self) -> Mapping[str, str]:
+    def display_names(self) -> DisplayNames:
         """The owners that text shows in place of generated names."""
-        return self.review.subject.display_names
+        earlier = self.changes.before.subject.display_names.quotations if self.changes else ()
+        return self.review.subject.display_names.quoting(earlier)
 
     def text(self, *, verbose: bool = False, with_fixes: bool = False) -> str:
         """Return what ``gangproof review`` prints. For two inputs, that is the differences, unless more is wanted."""

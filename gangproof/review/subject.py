@@ -12,6 +12,7 @@ from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.loading import is_ray_input
 from gangproof.review.lint.rules import Finding, cluster_findings, ray_findings
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.display_names import DisplayNames
 from reference.cluster import Caveat, Cluster, Effect, GangState
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load
@@ -77,9 +78,9 @@ class Subject:
         return ""
 
     @property
-    def display_names(self) -> dict[str, str]:
+    def display_names(self) -> DisplayNames:
         """The owners that are shown in place of generated names."""
-        return self.question.display_names() if isinstance(self.question, Cluster) else {}
+        return self.question.display_names() if isinstance(self.question, Cluster) else DisplayNames()
 
 
 class _NoNodes(InputError):

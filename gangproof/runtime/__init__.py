@@ -8,6 +8,7 @@ Every other package of the project may import this one, which therefore imports 
 
     errors, arguments                 the exceptions for bad input, and the checks of common options; begin here
     diagnostic                        a warning with a code and a place
+    display_names                     show a gang with a generated name by the name of its owner
     files, streams                    whether an output may replace a file, and what may be printed on a terminal
     deadline, interrupts, progress    limit, stop and show long work
     workers, backends                 run it in other processes, or on a Ray or Dask cluster

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from gangproof.runtime.display_names import DisplayNames
 from reference.cluster.budgets import DisruptionBudget
 from reference.cluster.controller import Controller
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
@@ -24,6 +25,7 @@ from reference.cluster.settings import Settings
 from reference.cluster.status import GangState, GangStatus, Lifetime, required_pods
 from reference.cluster.topology import Topology
 from reference.cluster.view import ClusterView
+from reference.errors import one_line
 
 MAX_LEVELS: Final = 50
 """The maximum nesting depth of composite groups."""
@@ -178,11 +180,13 @@ class Cluster:
         """Return the owner of each gang that has one."""
         return {each.gang: each.owner for each in self.ownerships if each.owner}
 
-    def display_names(self) -> dict[str, str]:
+    def display_names(self) -> DisplayNames:
         """Return the owner of each gang with a generated name, unless that could be mistaken for another gang."""
         generated = [each for each in self.ownerships if each.is_generated]
         uses = Counter([*self.gangs(), *(each.owner for each in generated)] if generated else ())
-        return {each.gang: each.owner for each in generated if uses[each.owner] == 1}
+        owners = {each.gang: each.owner for each in generated if uses[each.owner] == 1}
+        messages = {status.message for status in self.statuses}
+        return DisplayNames(owners, {*messages, *map(one_line, messages)})  # a reason has the latter form
 
     def on_hold(self) -> dict[str, Reason]:
         """Return the gangs that are pending under every policy, with the reason."""

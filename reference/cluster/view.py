@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from gangproof.output.answer import Answer
 from gangproof.output.document import Block
+from gangproof.runtime.display_names import DisplayNames
 
 if TYPE_CHECKING:
     from reference.cluster.cluster import Cluster
@@ -23,7 +24,7 @@ class ClusterView(Answer):
     notebook_options: ClassVar[Mapping[str, object]] = {"folded": True}
 
     @property
-    def display_names(self) -> dict[str, str]:
+    def display_names(self) -> DisplayNames:
         """The owners that text shows in place of generated names."""
         return self.cluster.display_names()
 

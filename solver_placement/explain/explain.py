@@ -152,9 +152,7 @@ def waiting_gang(cluster: Cluster, gang: str) -> Application:
         is_running = any(pod.application in meant for pod in cluster.running)
         raise InputError(f"{gang!r} {'is running, not waiting' if is_running else 'has finished'}", "", where="GANG")
     shown = cluster.display_names()
-    choices = (
-        f"choose a gang that waits: {sample(sorted(shown.get(n, n) for n in names))}" if names else "no gang waits"
-    )
+    choices = f"choose a gang that waits: {sample(sorted(map(shown.of, names)))}" if names else "no gang waits"
     raise InputError(f"no waiting gang is named {gang!r}; {choices}", "", where="GANG")
 
 

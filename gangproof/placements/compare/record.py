@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.about import AboutCluster, texts_of_user
 from gangproof.output.answer import as_markdown
 from gangproof.output.rows import Row
 from gangproof.placements.compare.dropped_rules import DroppedRule, LeftOut
@@ -118,3 +118,6 @@ class ComparisonRecord(Compared, AboutCluster):
     def policy_names(self) -> list[str]:
         """The policy of each row, without its options."""
         return [run.policy for run in self.runs.values()]
+
+    def _texts_of_policies(self) -> list[str]:
+        return [text for run in self.runs.values() for text in texts_of_user(run.policy, run.placement, run.findings)]

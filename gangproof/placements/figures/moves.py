@@ -7,10 +7,10 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Final
 
-from gangproof.output.owners import owner_names
 from gangproof.placements.figures.key import OTHER_GANGS, Key
 from gangproof.placements.figures.units import unit_of
 from gangproof.placements.wording.running_jobs import jobs_note, moved_jobs, running_jobs
+from gangproof.runtime.display_names import DisplayNames
 from gangproof.runtime.english import counted
 from model.results.display import drawing
 from model.results.display.drawing import Panel, Row, Segment, Text
@@ -28,7 +28,7 @@ _Pods = dict[str, list[Segment]]
 
 
 def before_and_after(
-    cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str, owners: Mapping[str, str], key: Key
+    cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str, owners: DisplayNames, key: Key
 ) -> str:
     """Draw the moves that make room for ``gangs``. ``owners`` are shown in place of gangs."""
     is_single = len(cluster.applications) == 1  # then the key is about task groups
@@ -49,19 +49,19 @@ def before_and_after(
                 found.append(Text(f"{title} on {counted(len(names), 'node')} {purpose}"))
             for name in sorted(names[:_MAX_NODES]):
                 row = _row(nodes[name], pods[name], resource, unit)
-                found.append(replace(row, note=row.note + owner_names(owners)(jobs_note(jobs.get(name, ())))))
+                found.append(replace(row, note=row.note + owners.in_text(jobs_note(jobs.get(name, ())))))
             if len(names) > _MAX_NODES:
                 found.append(Text(f"and {len(names) - _MAX_NODES:,} more"))
         return found
 
-    name = owner_names(owners)(series(sorted(gangs), 2))
+    name = owners.in_text(series(sorted(gangs), 2))
     panels = [
         Panel("before", [f"no room for {name}"], parts(before, Placement((), ()))),
         Panel(f"with {counted(len(placement.moves), 'move')}", [f"room for {name}"], parts(after, placement)),
     ]
     legend = {drawing.GREY: "pods that stay"}
-    legend |= {colour: owner_names(owners)(gang) for gang, colour in colours.items()}
-    moved = owner_names(owners)(series(moved_jobs(cluster, placement.moves), 3))
+    legend |= {colour: owners.of(gang) for gang, colour in colours.items()}
+    moved = owners.in_text(series(moved_jobs(cluster, placement.moves), 3))
     legend |= {OTHER_GANGS: "other gangs", _MOVED: f"moved pods of {moved}"}
     used = {segment.colour for node in (*freed, *targets) for segment in (*before[node], *after[node])}
     shown = [(Segment(colour), text) for colour, text in legend.items() if colour in used]

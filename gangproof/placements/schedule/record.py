@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.about import AboutCluster, texts_of_user
 from gangproof.inputs.gang_rows import gang_rows
 from gangproof.inputs.usage import Usage, usage
 from gangproof.output.rows import Row
@@ -57,3 +57,6 @@ class ScheduleRecord(ScheduleResult, AboutCluster):
     def rows(self) -> list[Row]:
         """One row for each waiting gang, for ``pandas.DataFrame``."""
         return gang_rows(self.snapshot, self.placement)
+
+    def _texts_of_policies(self) -> list[str]:
+        return texts_of_user(self.policy, self.placement, self.findings)

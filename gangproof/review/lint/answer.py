@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from gangproof.output.answer import Answer, Json
@@ -12,6 +12,7 @@ from gangproof.output.rows import Row
 from gangproof.placements.wording.placement import VALIDATION_KEY, validation_line
 from gangproof.review.lint.rules import SOURCES, Finding
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.display_names import DisplayNames
 from gangproof.runtime.english import counted
 
 
@@ -42,7 +43,7 @@ class Linted(Answer):
 
     findings: tuple[Finding, ...]
     warnings: tuple[Diagnostic, ...]
-    display_names: Mapping[str, str] = field(default_factory=dict, repr=False)
+    display_names: DisplayNames = field(default_factory=DisplayNames, repr=False)
     """The owners that text shows in place of generated names."""
     has_unapplied_manifests: bool = field(default=False, kw_only=True, repr=False)
 

@@ -20,7 +20,6 @@ from gangproof.output.document import (
     Lines,
     Medium,
     Only,
-    Quotation,
     Section,
     Table,
 )
@@ -89,8 +88,7 @@ def _tables(report: PendingRecord) -> Iterator[Block]:
         yield Table(("cause", "outlook", "gangs"), [(*key, count) for key, count in causes.most_common()])
     rows = [(gang.gang, gang.reason, Tag(gang.outlook.value), gang.advice) for gang in report.pending]
     yield Table(("gang", "cause", "outlook", "will waiting help?"), rows, may_be_cut=True)
-    reported = [(gang, Quotation(message)) for gang, message in report.last_reported]
-    yield Table(("predicted to start", "but the cluster last reported"), reported, may_be_cut=True)
+    yield Table(("predicted to start", "but the cluster last reported"), report.last_reported, may_be_cut=True)
     yield caveat_list(report.caveats)
 
 
@@ -111,8 +109,7 @@ def _summary(report: PendingRecord, size: _Size) -> Iterator[Block]:
     if report.policy == RAY and report.starting:  # the user has not named the tasks, and may not know of them
         yield f"Can start: {sample(list(report.starting))}."
     if reported := report.last_reported:
-        names = report.display_names
-        items: list[str] = [Quotation(f"{names.get(gang, gang)}: {message}") for gang, message in reported[:_SHOWN]]
+        items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
         items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []
         yield _list("Predicted to start, but the cluster last reported:", items)
     if report.pending:
@@ -132,7 +129,7 @@ def _one(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[B
     if found.status is Status.UNKNOWN:
         yield Headline(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
         if report.message:
-            yield Labelled("The cluster reports", Quotation(report.message))
+            yield Labelled("The cluster reports", report.message)
         return
     yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found, verbose)
 
@@ -143,7 +140,7 @@ def _fits(report: PendingRecord, found: Explanation) -> Iterator[Block]:
         victims = [each.victim for each in found.placement.evictions]
         yield Headline(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
         if report.message:
-            yield Labelled("The cluster last reported", Quotation(report.message))
+            yield Labelled("The cluster last reported", report.message)
         rows = [(each.node, f"{each.task_group} x{each.count}") for each in found.placement.assignments]
         yield Table(("node", "pods"), rows, may_be_cut=True)
 

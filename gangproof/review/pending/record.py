@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
@@ -15,6 +14,7 @@ from gangproof.output.answer import Answer
 from gangproof.output.rows import Row
 from gangproof.review.causes import outlook_row
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.display_names import DisplayNames
 from reference.cluster import Caveat
 from solver_placement.explain import Explanation, Status
 
@@ -42,7 +42,7 @@ class PendingRecord(Answer):
     """The running and the modelled release of the cluster's scheduler."""
     owner: str | None = None
     """The owner of the gang that was asked about."""
-    display_names: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+    display_names: DisplayNames = field(default_factory=DisplayNames, repr=False, compare=False)
     """The owners that text shows in place of generated names."""
     has_unread_work: bool = False
     """Whether no gang waits, but objects that were skipped may have some."""

@@ -241,7 +241,7 @@ def _one_gang(cluster: Cluster, name: str) -> str:
     if len(found := [each for each in cluster.gangs_named(name) if each in cluster.gangs()]) == 1:
         return found[0]
     known, shown = found or [app.name for app in cluster.applications] or cluster.gangs(), cluster.display_names()
-    choices = sample([shown.get(each, each) for each in known])
+    choices = sample([shown.of(gang) for gang in known])
     raise InputError(f"{'several gangs are' if found else 'no gang is'} named {name!r}; choose one of {choices}", "")
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import json
 from pathlib import Path
 
@@ -9,6 +10,8 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
+from gangproof.runtime.display_names import DisplayNames
+from reference.cluster import Placement
 
 GROUP = "podgroup-61a314c7"
 SPEC = {"schedulerName": "volcano", "restartPolicy": "Never", "containers": [{"resources": {"requests": {"cpu": 6}}}]}
@@ -144,3 +147,40 @@ def test_the_message_of_the_scheduler_is_quoted_as_it_is(snapshot: Path) -> None
         text = " ".join(str(report).split())
         assert message in text
         assert f"ml/{GROUP}" not in text.replace(message, "")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("cpu", [2, 60])
+def test_a_review_and_its_page_quote_the_scheduler_as_it_is(cpu: int, snapshot: Path, capsys) -> None:
+    message = f"can't place <pods of {GROUP}> for ml/{GROUP} at present"
+    objects = json.loads(snapshot.read_text().replace('"cpu": 6', f'"cpu": {cpu}'))
+    objects[-1]["status"] = {"conditions": [{"type": "PodScheduled", "status": "False", "message": message}]}
+    snapshot.write_text(json.dumps(objects))
+    run(["review", str(snapshot), "--verbose", "-o", str(page := snapshot.with_name("page.html"))])
+    run(["explain-pending", str(snapshot), "nightly-1"])
+    for text in (" ".join(capsys.readouterr().out.split()), html.unescape(page.read_text())):
+        assert text.count(message) == text.count("can't place") > 0
+        assert "ml/nightly-1" in text
+
+
+def test_the_reason_of_a_users_policy_stays_as_it_is(snapshot: Path) -> None:
+    def refuse(cluster):
+        return Placement((), (), pending={app.name: f"{app.name} is too late" for app in cluster.applications})
+
+    text = " ".join(str(gangproof.schedule(snapshot, policy=refuse)).split())
+    assert f"ml/{GROUP} is too late" in text
+    assert "ml/nightly-1" in text
+
+
+@pytest.mark.parametrize(
+    ("text", "shown"),
+    [
+        (f"any words about {GROUP}.", "any words about nightly."),
+        (f"ml/{GROUP}/{GROUP} x2", "ml/nightly/nightly x2"),
+        (f"delete PodGroup ml/{GROUP}", None),
+        (f"PodGroup '{GROUP}'", None),
+        (f"label={GROUP} in {GROUP}.yaml, ml/{GROUP}-0 and other/{GROUP}", None),
+    ],
+)
+def test_a_name_is_replaced_only_where_it_means_the_gang(text: str, shown: str | None) -> None:
+    assert DisplayNames({f"ml/{GROUP}": "ml/nightly"}).in_text(text) == (shown or text)

@@ -15,6 +15,7 @@ from gangproof.placements.compare.answer.settings import setting_change
 from gangproof.placements.compare.helpful_setting import HelpfulSetting, SettingTrials
 from gangproof.placements.figures.key import Key
 from gangproof.placements.figures.moves import before_and_after
+from gangproof.runtime.display_names import DisplayNames
 from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.fragmented import SYSTEMS, Objects, advised, budget, evicted, results, stranded, work
 
@@ -212,7 +213,9 @@ def test_all_commands_give_one_plan(cluster, tmp_path_factory):
 def test_the_picture_has_only_the_nodes_that_change(tmp_path):
     report = gp.compare(Objects(fragmented(Random(1), 40), "kubernetes", tmp_path).written(), witness=False)
     plan = report.plans["kubernetes"]
-    picture = before_and_after(report.cluster, plan.placement, [plan.gang], "gpu", {}, Key.of(report.cluster))
+    picture = before_and_after(
+        report.cluster, plan.placement, [plan.gang], "gpu", DisplayNames(), Key.of(report.cluster)
+    )
     assert set(re.findall(r"gpu-\d+", picture)) <= {*plan.cordoned, *(move.target for move in plan.moves)}
     assert all(name in picture for name in (plan.gang, *plan.cordoned))
 
