@@ -20,8 +20,11 @@ COMMANDS = [
     "explain-pending examples/user-limits ann-tune --json",
     "simulate examples/spark-gangs --policy yunikorn --seed 7",
     "what-if examples/volcano-weights/after --add-nodes 1 gpu-1 --gang pretrain --json",
+    "review examples/stuck-gangs --json",
+    "review examples/kueue-cohort --verbose -o report.html",
+    "review examples/no-jobs-yet --draws 5 --json",
 ]
-"""Each is so small that no time limit comes into play."""
+"""The searches are limited by steps, and each input is so small that the solver comes nowhere near its time limit."""
 WAITING_POD = {
     "apiVersion": "v1",
     "kind": "Pod",
@@ -42,6 +45,6 @@ def test_two_modules_do_not_agree_on_a_sentence_or_on_a_part_of_it() -> None:
 def test_scrambled_sentences_change_no_answer(tmp_path) -> None:
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     (tmp_path / "other-scheduler.json").write_text(json.dumps(WAITING_POD))
-    plain = run_commands(COMMANDS, is_scrambled=False, cwd=tmp_path)
+    plain = run_commands(COMMANDS, is_scrambled=False, cwd=tmp_path, counts_steps=True)
     assert {output.status for output in plain} <= {0, 1, 3}
-    assert run_commands(COMMANDS, is_scrambled=True, cwd=tmp_path) == plain
+    assert run_commands(COMMANDS, is_scrambled=True, cwd=tmp_path, counts_steps=True) == plain

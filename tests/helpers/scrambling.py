@@ -13,10 +13,13 @@ accents are removed from the output afterwards. A scrambled run must therefore g
 
 Some constants look like sentences but are not ours to reword, such as generated C or a message of Kubernetes that a
 reader recognises. The argument ``kept`` names them.
+
+With ``counts_steps``, the searches of a cluster are limited by steps, so the machine's load cannot change an answer.
 """
 
 import contextlib
 import io
+import itertools
 import json
 import random
 import re
@@ -45,6 +48,7 @@ _NAMES = re.compile(r"[\w. ]*\w")
 """Without a small word, this may be a list of attributes, such as "gang cost.pods"."""
 _RUN_TIME = re.compile(r"\d+\.\d+\s+s\b")
 _MEASURED_KEY = re.compile("seconds|bytes")
+_STEPS_PER_SECOND = 10_000
 
 
 class Output(NamedTuple):
@@ -58,12 +62,20 @@ class Output(NamedTuple):
     """The sorted words of standard error."""
 
 
-def run_commands(commands: Sequence[str], *, is_scrambled: bool, kept: Iterable[str] = (), cwd: Path = ROOT):
+def run_commands(
+    commands: Sequence[str], *, is_scrambled: bool, kept: Iterable[str] = (), cwd: Path = ROOT, counts_steps=False
+):
     """Run the commands in one new process, and return an `Output` for each.
 
     An entry of ``kept`` is a module or package, whose constants all stay, or ``module:text`` for one constant.
     """
-    request = {"commands": commands, "is_scrambled": is_scrambled, "kept": list(kept), "cwd": str(cwd)}
+    request = {
+        "commands": commands,
+        "is_scrambled": is_scrambled,
+        "kept": list(kept),
+        "cwd": str(cwd),
+        "counts_steps": counts_steps,
+    }
     child = subprocess.run(
         [sys.executable, "-m", __name__], input=json.dumps(request), capture_output=True, text=True, cwd=ROOT
     )
@@ -142,6 +154,14 @@ class _Scrambler:
         return constant
 
 
+def _limit_by_steps() -> None:
+    """A search reads its clock at each step. Let that alone move the clock."""
+    from gangproof.analysis.verification import budget
+
+    steps = itertools.count()
+    budget.time = types.SimpleNamespace(monotonic=lambda: next(steps) / _STEPS_PER_SECOND)
+
+
 def _main() -> None:
     request = json.load(sys.stdin)
     scrambler = _Scrambler(request["kept"])
@@ -149,6 +169,8 @@ def _main() -> None:
         scrambler.install()
     from gangproof.cli import run  # only now, so that it is scrambled too
 
+    if request["counts_steps"]:
+        _limit_by_steps()
     results = []
     for command in request["commands"]:
         out, err = io.StringIO(), io.StringIO()
