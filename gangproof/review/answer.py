@@ -30,7 +30,7 @@ from gangproof.review.draws.answer import coverage_blocks, draws_headline, setti
 from gangproof.review.effects import doubt_list, effect_list, paragraphs
 from gangproof.review.fixes.report import describe, fix_lines
 from gangproof.review.loops import loops_clause
-from gangproof.review.problems import Problem, is_drawn, open_questions, remedies
+from gangproof.review.problems import ReportedProblem, is_drawn, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.record import ReviewRecord
 from gangproof.review.summary import cluster_in_words, headline, placement_summary
@@ -105,7 +105,7 @@ def _fitted(result: ReviewRecord) -> Iterator[Block]:
 
 
 def _short(
-    review: Review, found: Sequence[Problem], count: int, notes: int, *, verbose: bool = False
+    review: Review, found: Sequence[ReportedProblem], count: int, notes: int, *, verbose: bool = False
 ) -> Iterator[Block]:
     draws = review.draws
     breaking = draws.breaking if draws else None
@@ -146,7 +146,7 @@ def _more(count: int, noun: str) -> Hint:
     return Hint(f"... and {counted(count, f'more {noun}')}", command="--verbose lists all")
 
 
-def _problems(found: Sequence[Problem], count: int) -> Iterator[Block]:
+def _problems(found: Sequence[ReportedProblem], count: int) -> Iterator[Block]:
     for number, problem in enumerate(found[:count], 1):
         yield Only(~Medium.COMMENT, [_problem(problem, f"{number}. ")])
         yield Only(Medium.COMMENT, [Labelled(f"Problem {number}", " ".join([f"{problem.title}.", *problem.why]))])
@@ -154,11 +154,13 @@ def _problems(found: Sequence[Problem], count: int) -> Iterator[Block]:
         yield _more(rest, "problem")
 
 
-def _problem(problem: Problem, number: str = "") -> Section:
+def _problem(problem: ReportedProblem, number: str = "") -> Section:
     return Section(one_line(f"{number}{problem.title}."), [one_line(" ".join(problem.why))])
 
 
-def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool, medium: Medium) -> Iterator[str | Hint]:
+def _fixes(
+    review: Review, found: Sequence[ReportedProblem], count: int, verbose: bool, medium: Medium
+) -> Iterator[str | Hint]:
     known = remedies(found, review.fixes, medium)
     for each in (each for each in known if each.numbers[0] <= count):
         yield f"{each.label}: {describe(each.fixes[0], verbose=verbose) if each.fixes else each.why_none}"
@@ -176,7 +178,7 @@ def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool, 
         yield "To get a fix, review manifests or a snapshot: this input cannot be patched."
 
 
-def _other_fixes(review: Review, found: Sequence[Problem], verbose: bool, medium: Medium) -> Iterator[str]:
+def _other_fixes(review: Review, found: Sequence[ReportedProblem], verbose: bool, medium: Medium) -> Iterator[str]:
     """Yield the fixes for gangs that have no problem: those that the user has named, or that are held on purpose."""
     if review.fixes is None:
         return
@@ -185,7 +187,7 @@ def _other_fixes(review: Review, found: Sequence[Problem], verbose: bool, medium
     yield from fix_lines(review.fixes, others, verbose=verbose, medium=medium)
 
 
-def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[Block]:
+def _verdicts(review: Review, found: Sequence[ReportedProblem]) -> Iterator[Block]:
     """The findings of lint are no verdict, so they have a table of their own, aligned with the first."""
     rows = [
         (check.title, Status(check.word.upper()), one_line(_remark(check.result, found))) for check in review.checks
@@ -201,7 +203,7 @@ def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[Block]:
         yield Only(~Medium.TERMINAL, [f"Lint has {count}."])
 
 
-def _remark(result: Result, found: Sequence[Problem]) -> str:
+def _remark(result: Result, found: Sequence[ReportedProblem]) -> str:
     if numbers := [str(i) for i, each in enumerate(found, 1) if result.question in each.questions]:
         shown = [*numbers[:9], "..."] if len(numbers) > 9 else numbers
         return f"{plural('problem', len(numbers))} {', '.join(shown)}"

@@ -44,7 +44,7 @@ class NodeCell:
 
 
 @dataclass(frozen=True, slots=True)
-class Pool:
+class SimilarNodes:
     """Nodes of one size and purpose, fullest first."""
 
     name: str
@@ -123,7 +123,7 @@ def _waiting_by_queue(cluster: Cluster, resource: str) -> tuple[Counter[str], Co
     return amounts, gangs
 
 
-def pools(cluster: Cluster) -> list[Pool]:
+def pools(cluster: Cluster) -> list[SimilarNodes]:
     """Return the largest pools. Each shows its GPUs, or its CPUs if it has none."""
     alike: dict[tuple[str, str, int], list[Node]] = {}
     for node in cluster.nodes:
@@ -136,7 +136,7 @@ def pools(cluster: Cluster) -> list[Pool]:
     return [_pool(label, resource, size, nodes, free) for (label, resource, size), nodes in largest]
 
 
-def _pool(label: str, resource: str, size: int, nodes: list[Node], free: dict[str, Resources]) -> Pool:
+def _pool(label: str, resource: str, size: int, nodes: list[Node], free: dict[str, Resources]) -> SimilarNodes:
     left = {node.name: max(free[node.name].amount(resource), 0) for node in nodes}
     usable = [left[node.name] for node in nodes if not _is_cordoned(node)]
     text = f"{with_unit(resource, sum(usable))} free"
@@ -145,7 +145,7 @@ def _pool(label: str, resource: str, size: int, nodes: list[Node], free: dict[st
         text += f"; {len(nodes) - len(usable)} cordoned"
     name = f"{len(nodes):,} × {with_unit(resource, size * 1000)}"
     ordered = sorted(nodes, key=lambda node: (_is_cordoned(node), left[node.name], node.name))
-    return Pool(f"{label}: {name}" if label else name, text, tuple(_cells(ordered, resource, left)))
+    return SimilarNodes(f"{label}: {name}" if label else name, text, tuple(_cells(ordered, resource, left)))
 
 
 def _cells(nodes: list[Node], resource: str, left: dict[str, int]) -> Iterator[NodeCell]:

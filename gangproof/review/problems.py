@@ -31,7 +31,7 @@ _OUTCOMES: Final = {
 
 
 @dataclass(slots=True)
-class Problem:
+class ReportedProblem:
     """What goes wrong and why. ``questions`` are the checks that it violates, the main one first."""
 
     title: str
@@ -66,7 +66,7 @@ class Remedy:
         return f"{kind} for {plural('problem', len(self.numbers))} {numbers}"
 
 
-def problems(review: Review) -> list[Problem]:
+def problems(review: Review) -> list[ReportedProblem]:
     """Return the problems, the most serious first. Waiting in turn is not one of them."""
     diagnoses = {row.diagnosis.gang: row.diagnosis for row in review.waiting if row.diagnosis}
     violations = {check.result.question: check.result.violations for check in review.checks}
@@ -84,7 +84,7 @@ def problems(review: Review) -> list[Problem]:
     return [*found, *_lost(review), *_failing(review), *_in_future(review)]
 
 
-def is_drawn(problem: Problem, review: Review) -> bool:
+def is_drawn(problem: ReportedProblem, review: Review) -> bool:
     """Return whether it takes the drawn workload, as opposed to the gangs of the input."""
     breaking = review.draws.breaking if review.draws else None
     if breaking is None:
@@ -94,7 +94,7 @@ def is_drawn(problem: Problem, review: Review) -> bool:
     return any(gang.name in problem.gangs for gang in breaking.gangs)
 
 
-def _loops(review: Review, earlier: Sequence[Problem]) -> Iterator[Problem]:
+def _loops(review: Review, earlier: Sequence[ReportedProblem]) -> Iterator[ReportedProblem]:
     """Yield a problem for each eviction loop. If an ``earlier`` one is that loop, only add what ends it."""
     for loop in review.loops:
         if known := next((each for each in earlier if _is_evicted_in(each, loop.gangs)), None):
@@ -102,46 +102,50 @@ def _loops(review: Review, earlier: Sequence[Problem]) -> Iterator[Problem]:
             known.why.append(loop_ending(loop))
         else:
             why = "The victims return and are evicted again, at least until other work ends."
-            yield Problem(loop_title(loop), [why, loop_ending(loop)], loop.gangs, is_loop=True)
+            yield ReportedProblem(loop_title(loop), [why, loop_ending(loop)], loop.gangs, is_loop=True)
 
 
-def _is_evicted_in(problem: Problem, gangs: Collection[str]) -> bool:
+def _is_evicted_in(problem: ReportedProblem, gangs: Collection[str]) -> bool:
     reasons = (reason for gang, reason in problem.reasons.items() if gang in gangs)
     return Question.NEVER_STARTS in problem.questions and any(each.code is ReasonCode.PREEMPTED for each in reasons)
 
 
-def at_risk(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
+def at_risk(diagnoses: Sequence[Diagnosis]) -> Iterator[ReportedProblem]:
     """Yield the gangs that start only under a condition which is usually false."""
     groups: dict[str, dict[str, Reason]] = {}
     for each in (each for each in diagnoses if each.risk):
         groups.setdefault(each.risk, {})[each.gang] = each.reason
     for risk, reasons in groups.items():
-        yield Problem(f"{listed(reasons)} {risk}", _cause(reasons), tuple(reasons))
+        yield ReportedProblem(f"{listed(reasons)} {risk}", _cause(reasons), tuple(reasons))
 
 
-def open_questions(review: Review, found: Sequence[Problem]) -> list[Problem]:
+def open_questions(review: Review, found: Sequence[ReportedProblem]) -> list[ReportedProblem]:
     """Return the gangs that are undecided or on hold and are in none of the problems, with a cause for each outlook."""
     covered, questions = {gang for each in found for gang in each.gangs}, []
     unknown = [each for each in review.diagnoses if each.outlook is Outlook.UNKNOWN and each.gang not in covered]
     for own in by_outlook(unknown):
         reasons = {each.gang: each.reason for each in own}
         why = [*_cause(reasons), f"Will waiting help? {own[0].advice}"]
-        questions.append(Problem(f"{listed(reasons)} {outlook_in_words(own[0], len(own))}", why, tuple(reasons)))
+        questions.append(
+            ReportedProblem(f"{listed(reasons)} {outlook_in_words(own[0], len(own))}", why, tuple(reasons))
+        )
     covered.update(each.gang for each in unknown)
     if holds := {name: hold for name, hold in review.placed.cluster.on_hold().items() if name not in covered}:
-        questions.append(Problem(f"{listed(holds, 'is', 'are')} on hold", _cause(holds), tuple(holds)))
+        questions.append(ReportedProblem(f"{listed(holds, 'is', 'are')} on hold", _cause(holds), tuple(holds)))
     return questions
 
 
-def _deadlock(violation: Violation, cluster: Cluster) -> Problem:
+def _deadlock(violation: Violation, cluster: Cluster) -> ReportedProblem:
     picture = deadlock_of(violation, cluster)
     example = "For example" if violation.in_snapshot else "In one order of events"
     why = picture.sentences() if picture and picture.limit else _cause(violation.reasons, opening=example)
     gangs = tuple(violation.reasons)
-    return Problem(violation.summary, why, gangs, [Question.DEADLOCK], picture, violation.reasons, violation.steps)
+    return ReportedProblem(
+        violation.summary, why, gangs, [Question.DEADLOCK], picture, violation.reasons, violation.steps
+    )
 
 
-def _explains(problem: Problem, violation: Violation, gang: str) -> bool:
+def _explains(problem: ReportedProblem, violation: Violation, gang: str) -> bool:
     """Return whether the problem already has this gang with this cause, or is a deadlock that the gang waits behind."""
     reason = violation.reasons[gang]
     if gang in problem.reasons:
@@ -151,8 +155,11 @@ def _explains(problem: Problem, violation: Violation, gang: str) -> bool:
 
 
 def _of_check(
-    question: Question, violations: Sequence[Violation], earlier: Sequence[Problem], diagnoses: Mapping[str, Diagnosis]
-) -> Iterator[Problem]:
+    question: Question,
+    violations: Sequence[Violation],
+    earlier: Sequence[ReportedProblem],
+    diagnoses: Mapping[str, Diagnosis],
+) -> Iterator[ReportedProblem]:
     """Yield a problem for each new cause. What an ``earlier`` problem explains is added to that one."""
     groups: dict[Hashable, dict[str, Reason]] = {}
     results: dict[int, list[str]] = {}
@@ -172,7 +179,7 @@ def _of_check(
 
 
 def _add_result(
-    problem: Problem,
+    problem: ReportedProblem,
     question: Question,
     gangs: Sequence[str],
     violations: Sequence[Violation],
@@ -187,7 +194,7 @@ def _add_result(
         problem.why.append(f"{opening}, {text}.")
 
 
-def _advice_has_timeout(problem: Problem, violations: Sequence[Violation], own: Diagnosis | None) -> bool:
+def _advice_has_timeout(problem: ReportedProblem, violations: Sequence[Violation], own: Diagnosis | None) -> bool:
     """Return whether a violation is the timeout that the advice about the problem's only gang describes."""
     if not (own and own.times_out and problem.gangs == (own.gang,) and problem.questions[0] is Question.NEVER_STARTS):
         return False
@@ -204,9 +211,9 @@ def _of_cause(
     question: Question,
     reasons: Mapping[str, Reason],
     violations: Sequence[Violation],
-    earlier: Sequence[Problem],
+    earlier: Sequence[ReportedProblem],
     diagnoses: Mapping[str, Diagnosis],
-) -> Problem:
+) -> ReportedProblem:
     own = [diagnoses.get(gang) if question is Question.NEVER_STARTS else None for gang in reasons]
     is_final = all(each and each.outlook in (Outlook.STUCK, Outlook.NEVER) and not each.after_timeouts for each in own)
     title = f"{listed(reasons)} {'cannot start' if is_final else _OUTCOMES[question]}"
@@ -217,19 +224,21 @@ def _of_cause(
         why = [] if len(reasons) == 1 and title.endswith(reason) else _cause(reasons, earlier)  # Ray's title has it
     if own[0] and own[0].outlook in BLOCKED:
         why.append(f"Will waiting help? {own[0].advice}")
-    return Problem(title, why, tuple(reasons), [question], reasons=reasons)
+    return ReportedProblem(title, why, tuple(reasons), [question], reasons=reasons)
 
 
-def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[Problem]:
+def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[ReportedProblem]:
     """Violations that differ only in the resource are one problem."""
     groups: dict[Hashable, list[Violation]] = {}
     for number, each in enumerate(violations):
         groups.setdefault(each.queues or number, []).append(each)
     for first, *others in groups.values():
-        yield Problem(capitalised(first.summary), [f"Also, {each.summary}." for each in others], (), [question])
+        yield ReportedProblem(capitalised(first.summary), [f"Also, {each.summary}." for each in others], (), [question])
 
 
-def _cause(reasons: Mapping[str, Reason], earlier: Sequence[Problem] = (), opening: str = "For example") -> list[str]:
+def _cause(
+    reasons: Mapping[str, Reason], earlier: Sequence[ReportedProblem] = (), opening: str = "For example"
+) -> list[str]:
     """Give the reason of the first gang, or refer to a deadlock that has described the same quota."""
     if not reasons:
         return []
@@ -240,7 +249,7 @@ def _cause(reasons: Mapping[str, Reason], earlier: Sequence[Problem] = (), openi
     return [f"{opening}, {about(gang, reason)}." if others else cause_sentence(reason)]
 
 
-def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
+def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[ReportedProblem]:
     groups: dict[Hashable, list[Diagnosis]] = {}
     for each in diagnoses:
         if each.outlook in BLOCKED and each.reason.code not in ON_PURPOSE:
@@ -250,32 +259,32 @@ def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
         why = [*_cause(reasons), f"Will waiting help? {own[0].advice}"]
         why += [f"The cluster reports: {own[0].message}"] if own[0].message else []
         state = "left over" if "orphan" in own[0].reason.details else "blocked"
-        yield Problem(f"{listed(reasons, 'is', 'are')} {state}", why, tuple(reasons))
+        yield ReportedProblem(f"{listed(reasons, 'is', 'are')} {state}", why, tuple(reasons))
 
 
-def _lost(review: Review) -> Iterator[Problem]:
+def _lost(review: Review) -> Iterator[ReportedProblem]:
     if texts := {each.gang: each.text for each in review.caveats if each.code is CaveatCode.LOST_WORK}:
         opening = "For example, " if len(texts) > 1 else "Cause: "
         title = f"{listed(texts, 'runs', 'run')} now, but can lose pods for good"
-        yield Problem(title, [f"{opening}{next(iter(texts.values()))}."], tuple(texts))
+        yield ReportedProblem(title, [f"{opening}{next(iter(texts.values()))}."], tuple(texts))
 
 
-def _failing(review: Review) -> Iterator[Problem]:
+def _failing(review: Review) -> Iterator[ReportedProblem]:
     if texts := {each.gang: each.text for each in review.caveats if each.code is CaveatCode.POD_LOSS}:
         opening = "For example, " if len(texts) > 1 else ""
         title = f"{listed(texts, 'starts', 'start')}, but can then fail"
-        yield Problem(title, [f"{opening}{next(iter(texts.values()))}."], tuple(texts))
+        yield ReportedProblem(title, [f"{opening}{next(iter(texts.values()))}."], tuple(texts))
 
 
-def _in_future(review: Review) -> Iterator[Problem]:
+def _in_future(review: Review) -> Iterator[ReportedProblem]:
     for each in review.lasting:
         if each.violations:
-            yield Problem(
+            yield ReportedProblem(
                 f"'{each.question.title}' holds only for the present gangs", [f"It does not last: {each.summary}."]
             )
 
 
-def remedies(found: Sequence[Problem], fixes: Fixes | None, medium: Medium = Medium.TERMINAL) -> list[Remedy]:
+def remedies(found: Sequence[ReportedProblem], fixes: Fixes | None, medium: Medium = Medium.TERMINAL) -> list[Remedy]:
     """Return each fix once, with all the problems that it is for."""
     shared: dict[Hashable, Remedy] = {}
     for number, problem in enumerate(found, 1):
@@ -288,13 +297,13 @@ def remedies(found: Sequence[Problem], fixes: Fixes | None, medium: Medium = Med
     return sorted(shared.values(), key=lambda each: not each.fixes)
 
 
-def _is_partial(fix: Fix, problem: Problem) -> bool:
+def _is_partial(fix: Fix, problem: ReportedProblem) -> bool:
     resolved = {*fix.likely_holds, *(question for question, _, new in fix.verdicts if new is Verdict.HOLDS)}
     others = set(problem.gangs).difference(fix.gains, fix.unblocks, fix.likely_starts)
     return 0 < len(others) < len(problem.gangs) and resolved.isdisjoint(problem.questions)
 
 
-def _remedies_of(problem: Problem, fixes: Fixes, medium: Medium) -> list[Remedy]:
+def _remedies_of(problem: ReportedProblem, fixes: Fixes, medium: Medium) -> list[Remedy]:
     searched = [each for question in problem.questions for each in fixes.problems if each.question is question]
     searched += [e for e in fixes.problems if not (e.question or e.only_waits) and e.name in problem.gangs]
     offered = (each.offered or fixes.also_resolving(each) for each in searched)

@@ -11,7 +11,7 @@ from reference.errors import series
 from reference.manifests.contents import Contents
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import section, text_at
-from reference.manifests.future_requests import REFUSED_BINDING, FutureRequests, Request
+from reference.manifests.future_requests import REFUSED_BINDING, ApiRequest, FutureRequests
 from reference.manifests.policy_matching import Match, strings
 from reference.parsing.document import Field, ManifestError
 
@@ -49,7 +49,7 @@ class _Policy:
         except ManifestError:  # for example, a template with variables
             self._is_readable = False
 
-    def effects(self, namespace: str, labels: Mapping[str, str] | None, requests: Iterable[Request]) -> Effect:
+    def effects(self, namespace: str, labels: Mapping[str, str] | None, requests: Iterable[ApiRequest]) -> Effect:
         """Return what follows if it refuses all that it may match of these requests in a namespace."""
         if not self._is_readable:
             return REFUSED_BINDING
@@ -70,7 +70,7 @@ def note_policies(contents: Contents, cluster: Cluster) -> None:
         return
     keys = {key for policy in policies for key in policy.label_keys}
     gangs = [gang for gang in cluster.statuses if gang.state is not GangState.FINISHED]
-    alike: dict[tuple[str, frozenset[Request]], list[str]] = {}
+    alike: dict[tuple[str, frozenset[ApiRequest]], list[str]] = {}
     for gang in gangs:
         requests = frozenset(FutureRequests(gang, cluster, contents, keys))
         alike.setdefault((gang.definition.namespace, requests), []).append(gang.name)

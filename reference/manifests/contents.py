@@ -26,7 +26,7 @@ from reference.manifests.yunikorn.dump import Dump
 from reference.parsing.document import Document, Field
 
 if TYPE_CHECKING:
-    from reference.manifests.openb import Table
+    from reference.manifests.openb import OpenbTable
 
 
 @dataclass(slots=True, kw_only=True)
@@ -129,7 +129,7 @@ class Contents:
         self.nodes: dict[str, Node] = {}
         self.node_fields: dict[str, Field] = {}
         self.config_files = ConfigFiles()
-        self.tables: list[Table] = []
+        self.tables: list[OpenbTable] = []
         self.dump: Dump = Dump()
         """The responses of YuniKorn's REST API."""
         self.native: tuple[Field, Cluster] | None = None

@@ -70,7 +70,7 @@ _ENDED_BY_DELETION: Final = ("RayJob", "MPIJob", "TFJob")
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class ApiRequest:
     """A request, and what follows if it is refused. ``labels`` is None if its object may have any."""
 
     operation: str
@@ -98,7 +98,7 @@ class FutureRequests:
         self._needs_pods = self._needs_new_pods()
         self._labels = self._find_labels(keys)
 
-    def __iter__(self) -> Iterator[Request]:
+    def __iter__(self) -> Iterator[ApiRequest]:
         needs_nodes = self._is_waiting or self._needs_pods
         yield from self._creations()
         yield from self._bindings(REFUSED_BINDING if needs_nodes else Effect.BLOCKS_REPLACEMENT)
@@ -138,22 +138,22 @@ class FutureRequests:
         has_started = any(pod.is_bound and not is_placeholder(pod) for pod in self._pods)
         return not has_started and sum(map(is_placeholder, self._pods)) < gang.members
 
-    def _creations(self) -> Iterator[Request]:
+    def _creations(self) -> Iterator[ApiRequest]:
         """Yield the creation of pods, and of the objects above and beside them."""
         inherited = self._labels.inherited
         effects = Effect.BLOCKS if self._needs_pods else Effect.BLOCKS_REPLACEMENT
         for labels in self._labels.of_pods(self._pods):
-            yield Request("CREATE", CORE, "pods", labels, effects)
+            yield ApiRequest("CREATE", CORE, "pods", labels, effects)
         for group, resource in self._children():
-            yield Request("CREATE", group, resource, inherited, effects)
+            yield ApiRequest("CREATE", group, resource, inherited, effects)
         for owner in self._owners:
             for group, resource in companions(owner):  # such as the Service of a RayCluster
-                yield Request("CREATE", group, resource, inherited, effects)
+                yield ApiRequest("CREATE", group, resource, inherited, effects)
         for workload in self._workloads:
             if workload.source.created is None:  # a manifest, or a workload that is to be submitted again
-                yield Request("CREATE", *_resource_of(workload.source), self._labels.of_object(workload.source))
+                yield ApiRequest("CREATE", *_resource_of(workload.source), self._labels.of_object(workload.source))
         if self._needs_new_placeholders():
-            yield Request("CREATE", CORE, "pods", inherited)
+            yield ApiRequest("CREATE", CORE, "pods", inherited)
 
     def _children(self) -> Iterator[tuple[str, str]]:
         """Yield the API group and resource of the objects between the workloads and their pods."""
@@ -164,30 +164,30 @@ class FutureRequests:
         for owner in self._owners:
             yield from _CHILDREN.get(owner.kind, ())
 
-    def _bindings(self, effects: Effect) -> Iterator[Request]:
+    def _bindings(self, effects: Effect) -> Iterator[ApiRequest]:
         for resource in ("pods/binding", "bindings"):
-            yield Request("CREATE", CORE, resource, self._labels.inherited, effects)
+            yield ApiRequest("CREATE", CORE, resource, self._labels.inherited, effects)
 
-    def _preemptions(self) -> Iterator[Request]:
+    def _preemptions(self) -> Iterator[ApiRequest]:
         """The victims can be any pods, so their labels are not known."""
-        yield Request("CREATE", CORE, "pods/eviction", None, Effect.PROTECTS_VICTIMS)
-        yield Request("UPDATE", CORE, "pods/status", None, Effect.PROTECTS_VICTIMS)  # the condition DisruptionTarget
-        yield Request("DELETE", CORE, "pods", None, Effect.PROTECTS_VICTIMS)
+        yield ApiRequest("CREATE", CORE, "pods/eviction", None, Effect.PROTECTS_VICTIMS)
+        yield ApiRequest("UPDATE", CORE, "pods/status", None, Effect.PROTECTS_VICTIMS)  # the condition DisruptionTarget
+        yield ApiRequest("DELETE", CORE, "pods", None, Effect.PROTECTS_VICTIMS)
 
-    def _deletions(self) -> Iterator[Request]:
+    def _deletions(self) -> Iterator[ApiRequest]:
         """Yield the deletions of the gang's own objects, without which it cannot start or cannot free its room."""
         inherited = self._labels.inherited
         # A pod is bound only after its placeholder has gone.
         if self._needs_new_placeholders() or any(map(is_placeholder, self._pods)):
-            yield Request("DELETE", CORE, "pods", inherited)
+            yield ApiRequest("DELETE", CORE, "pods", inherited)
         if not self._is_waiting:
             kinds = {workload.source.kind for workload in self._workloads}
             if not kinds.isdisjoint(_ENDED_BY_DELETION):
-                yield Request("DELETE", CORE, "pods", inherited)
+                yield ApiRequest("DELETE", CORE, "pods", inherited)
             if "RayJob" in kinds:
-                yield Request("DELETE", *_RAY_CLUSTER, inherited)
+                yield ApiRequest("DELETE", *_RAY_CLUSTER, inherited)
 
-    def _group_records(self) -> Iterator[Request]:
+    def _group_records(self) -> Iterator[ApiRequest]:
         """Yield the writing of the PodGroup or Workload in which the scheduler records its decision."""
         system = self._cluster.system
         exists = self._gang.kind in ("PodGroup", "Workload") and self._source is not None and is_stored(self._source)
@@ -195,30 +195,32 @@ class FutureRequests:
             if self._is_waiting:
                 yield from _written(group, resource, self._labels.inherited, exists=exists)
             elif group == "kueue.x-k8s.io":  # it keeps its quota until it is marked as finished
-                yield Request("UPDATE", group, f"{resource}/status", self._labels.inherited)
+                yield ApiRequest("UPDATE", group, f"{resource}/status", self._labels.inherited)
 
-    def _resumption(self) -> Iterator[Request]:
+    def _resumption(self) -> Iterator[ApiRequest]:
         """Kueue removes the scheduling gates of pods, and resumes jobs."""
         if self._needs_pods or any(pod.spec.list_of("schedulingGates") for pod in self._pods):
-            yield from (Request("UPDATE", CORE, "pods", labels) for labels in self._labels.of_pods(self._pods))
+            yield from (ApiRequest("UPDATE", CORE, "pods", labels) for labels in self._labels.of_pods(self._pods))
         if self._needs_pods:
             for owner in (workload.source for workload in self._workloads):
-                yield Request("UPDATE", *_resource_of(owner), self._labels.of_object(owner))
-            yield from (Request("UPDATE", *child, self._labels.inherited) for child in self._children())
+                yield ApiRequest("UPDATE", *_resource_of(owner), self._labels.of_object(owner))
+            yield from (ApiRequest("UPDATE", *child, self._labels.inherited) for child in self._children())
 
-    def _group_annotations(self) -> Iterator[Request]:
+    def _group_annotations(self) -> Iterator[ApiRequest]:
         """Volcano schedules a pod that names no PodGroup only after its controller has added that annotation."""
         is_due = any(not pod.is_bound and _lacks_group_name(pod) for pod in self._pods)
         if is_due or not all(map(_names_its_group, self._workloads)):
             effects = Effect.BLOCKS if is_due or self._needs_pods else Effect.BLOCKS_REPLACEMENT
-            yield from (Request("UPDATE", CORE, "pods", labels, effects) for labels in self._labels.of_pods(self._pods))
+            yield from (
+                ApiRequest("UPDATE", CORE, "pods", labels, effects) for labels in self._labels.of_pods(self._pods)
+            )
 
-    def _claims(self) -> Iterator[Request]:
+    def _claims(self) -> Iterator[ApiRequest]:
         """Yield the writing of the claims for devices and volumes, whose labels are not known."""
         if self._may_claim_devices():
             yield from _written("resource.k8s.io", "resourceclaims", None, exists=False)
             if self._needs_pods:
-                yield Request("CREATE", "resource.k8s.io", "resourceclaimtemplates", None)
+                yield ApiRequest("CREATE", "resource.k8s.io", "resourceclaimtemplates", None)
         if any(pod.claimed.has_volumes for pod in self._pods):
             exists = not self._needs_pods and not _has_ephemeral_volume(self._pods)
             yield from _written(CORE, "persistentvolumeclaims", None, exists=exists)
@@ -255,9 +257,9 @@ def _resource_of(obj: Object) -> tuple[str, str]:
     return obj.group, f"{obj.kind.lower()}s"
 
 
-def _written(group: str, resource: str, labels: ObjectLabels | None, *, exists: bool) -> Iterator[Request]:
+def _written(group: str, resource: str, labels: ObjectLabels | None, *, exists: bool) -> Iterator[ApiRequest]:
     """Yield the requests for an object in which the scheduler records its decision."""
     if not exists:
-        yield Request("CREATE", group, resource, labels)
-    yield Request("UPDATE", group, resource, labels)
-    yield Request("UPDATE", group, f"{resource}/status", labels)
+        yield ApiRequest("CREATE", group, resource, labels)
+    yield ApiRequest("UPDATE", group, resource, labels)
+    yield ApiRequest("UPDATE", group, f"{resource}/status", labels)

@@ -28,7 +28,7 @@ from reference.parsing.memory import collector_paused
 from reference.parsing.progress import shown_progress
 
 if TYPE_CHECKING:
-    from reference.manifests.openb import Table
+    from reference.manifests.openb import OpenbTable
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,7 +142,7 @@ def _no_nodes(files: Sequence[Path], collection: Collection) -> ManifestError:
     )
 
 
-def _tables(collection: Collection) -> tuple[Table | None, Table | None]:
+def _tables(collection: Collection) -> tuple[OpenbTable | None, OpenbTable | None]:
     """Return the node list and the pod list."""
     from reference.manifests.openb import choose
 
@@ -182,8 +182,8 @@ def _native(collection: Collection, system: System | None) -> Cluster | None:
 def _assembled(
     collection: Collection,
     system: System | None,
-    node_table: Table | None,
-    pod_table: Table | None,
+    node_table: OpenbTable | None,
+    pod_table: OpenbTable | None,
     gang_seed: int | None,
     shared_gpus: bool,
 ) -> Cluster:

@@ -48,7 +48,7 @@ _MAX_NUMBER: Final = 10**12
 
 
 @dataclass(frozen=True, slots=True)
-class Table:
+class OpenbTable:
     """An openb node list or pod list. ``is_named`` is False if it was found in a directory."""
 
     file: str
@@ -65,16 +65,16 @@ class PodClass:
     models: tuple[str, ...]
 
 
-def recognise(file: str, text: str, is_named: bool) -> Table | None:
+def recognise(file: str, text: str, is_named: bool) -> OpenbTable | None:
     """Return the table in ``text``, or None if it lacks openb's columns."""
     names = header(text, _KNOWN).columns
     for columns in (NODE_COLUMNS, POD_COLUMNS, _SPOT_NODE_COLUMNS):
         if set(columns) <= set(names):
-            return Table(file, text, columns is not POD_COLUMNS, is_named)
+            return OpenbTable(file, text, columns is not POD_COLUMNS, is_named)
     return None
 
 
-def choose(tables: list[Table], preferred: str, diagnostics: Diagnostics) -> Table | None:
+def choose(tables: list[OpenbTable], preferred: str, diagnostics: Diagnostics) -> OpenbTable | None:
     """Choose a named table, or else the one in a directory whose file name contains ``preferred``."""
     candidates = [t for t in tables if t.is_named] or tables
     if len(candidates) > 1 and not candidates[0].is_named:
@@ -91,7 +91,7 @@ def choose(tables: list[Table], preferred: str, diagnostics: Diagnostics) -> Tab
     return candidates[0] if candidates else None
 
 
-def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Field]]:
+def read_nodes(table: OpenbTable, shared_gpus: bool = False) -> list[tuple[Node, Field]]:
     """Return the nodes with their rows. With ``shared_gpus``, GPUs are allocated by device."""
     result: list[tuple[Node, Field]] = []
     for row in _rows(table):
@@ -110,7 +110,7 @@ def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Fiel
 
 
 def read_gangs(
-    table: Table, queue: str, seed: int | None, diagnostics: Diagnostics, shared_gpus: bool = False
+    table: OpenbTable, queue: str, seed: int | None, diagnostics: Diagnostics, shared_gpus: bool = False
 ) -> list[Application]:
     """Group a pod list into gangs, in order of submission. Without a ``seed``, each pod is a gang."""
     classes: dict[PodClass, list[int]] = {}
@@ -192,7 +192,7 @@ def _number(row: Field, column: str, default: int | None = None) -> int:
     return number
 
 
-def report_unread_columns(table: Table, diagnostics: Diagnostics) -> None:
+def report_unread_columns(table: OpenbTable, diagnostics: Diagnostics) -> None:
     """Put every gang in doubt if someone has added a column, such as ``used_gpus``, that is not harmless."""
     head = header(table.text, _KNOWN)
     cells = cells_by_line(table.file, table.text, head)
@@ -203,5 +203,5 @@ def report_unread_columns(table: Table, diagnostics: Diagnostics) -> None:
         diagnostics.general_caveat(unread_caveat(input_warning(text)), table.file)
 
 
-def _rows(table: Table) -> Iterator[Field]:
+def _rows(table: OpenbTable) -> Iterator[Field]:
     return rows(table.file, table.text, header(table.text, _KNOWN), _KNOWN)

@@ -9,7 +9,7 @@ from reference.cluster.neighbours import Selector, matches_all
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import text_at
-from reference.manifests.future_requests import Request
+from reference.manifests.future_requests import ApiRequest
 from reference.manifests.request_labels import ObjectLabels
 from reference.parsing.document import Field
 
@@ -34,7 +34,7 @@ class _Rule:
         self._is_for_namespaces = text_at(rule, "scope") != "Cluster"
         self._has_names = rule.get("resourceNames") is not None
 
-    def may_match(self, request: Request) -> bool:
+    def may_match(self, request: ApiRequest) -> bool:
         resource, _, subresource = request.resource.partition("/")
         # `*` is every resource but no subresource, and `pods/*` also matches pods themselves.
         spellings = (request.resource, f"{resource}/*", "*/*", f"*/{subresource}" if subresource else "*")
@@ -45,7 +45,7 @@ class _Rule:
             and not self._resources.isdisjoint(spellings)
         )
 
-    def must_match(self, request: Request) -> bool:
+    def must_match(self, request: ApiRequest) -> bool:
         """The name of a future object is not known, nor is the API version of a custom resource."""
         has_only_v1 = request.group in (CORE, "apps", "batch")
         has_version = "*" in self._versions or (has_only_v1 and "v1" in self._versions)
@@ -66,7 +66,7 @@ class Match:
         decided = (term for term in self._namespace_selector if labels is not None or term.key == NAMESPACE_NAME)
         return matches_all(decided, {**(labels or {}), NAMESPACE_NAME: name})
 
-    def may_match(self, request: Request) -> bool:
+    def may_match(self, request: ApiRequest) -> bool:
         """Return False if it is sure not to match a request in a namespace that it selects."""
         if self.rules and not any(rule.may_match(request) for rule in self.rules):
             return False

@@ -41,7 +41,7 @@ class Stopped(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class DrawnInput:
     """``shape_of`` has the gangs in order of submission. ``node_names`` has the new name of each node, in order."""
 
     shape_of: Mapping[str, str]
@@ -88,19 +88,19 @@ class Sampler:
         if self._watch.stopped:
             raise Stopped
 
-    def draw(self, chance: random.Random) -> Sample:
+    def draw(self, chance: random.Random) -> DrawnInput:
         """Copy random gangs while their pools and quotas have room. The solver drops the few that only fit in sum."""
         names = sorted(node.name for node in self._cluster.nodes)
         for _ in range(_ATTEMPTS):
             shapes = at_most(_MAX_GANGS, self._drawer.draw(chance))
             # Schedulers break ties by name or by position.
             node_names = dict(zip(chance.sample(names, len(names)), names, strict=True))
-            sample = self.fitting(Sample(numbered(shapes), node_names))
+            sample = self.fitting(DrawnInput(numbered(shapes), node_names))
             if any(self.sizes[shape] for shape in sample.shape_of.values()):
                 return sample
         raise InputError("no workload can be drawn: the solver places none of the gangs on the idle nodes", "")
 
-    def fitting(self, sample: Sample, known: Placement | None = None) -> Sample:
+    def fitting(self, sample: DrawnInput, known: Placement | None = None) -> DrawnInput:
         """Return a part of the sample of which the validator accepts a placement for each row, such as ``known``."""
         unconfirmed = list(self._questions)
         while unconfirmed:
@@ -127,7 +127,7 @@ class Sampler:
                 unconfirmed = list(self._questions)
         return sample
 
-    def workload(self, sample: Sample, row: Row) -> Cluster:
+    def workload(self, sample: DrawnInput, row: Row) -> Cluster:
         """Return the sample as the input of a row."""
         cluster = self._shapes[row.label].workload(sample.shape_of)
         nodes = {node.name: node for node in cluster.nodes}

@@ -11,7 +11,7 @@ from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.tie_outcomes import draws_ties
 from gangproof.placements.rankings.record import SampleLoss
-from gangproof.placements.rankings.sampling import Sample, Sampler
+from gangproof.placements.rankings.sampling import DrawnInput, Sampler
 from reference.cluster import Caveat, Cluster, Placement, ReasonCode
 from reference.dynamics import Cycle
 from reference.external.errors import PolicyError
@@ -41,7 +41,7 @@ class Scorer:
         self._policy = get_policy(without_validation(row.policy))
         self.draws_ties = draws_ties(row) and TIE_SEED not in (row.options or {})
         self.failure: str | None = None
-        self.worst: Sample | None = None
+        self.worst: DrawnInput | None = None
         self.worst_loss = Fraction(0)
         self.worst_tie_seed = ""
         self.caveats: dict[str, Caveat] = {}
@@ -49,7 +49,7 @@ class Scorer:
         self.started = Counter[str]()
         self.held_back_example: str | None = None
 
-    def placement(self, sample: Sample, tie_seed: str = "") -> Placement:
+    def placement(self, sample: DrawnInput, tie_seed: str = "") -> Placement:
         """Run the policy. Raises Disqualified and Stopped."""
         self.sampler.check_time()
         workload = self.sampler.workload(sample, self.row)
@@ -72,7 +72,7 @@ class Scorer:
         scheduler.choices = DrawnTies(tie_seed)
         return scheduler.cycle(workload)
 
-    def score(self, sample: Sample, *, tie_seed: str = "", is_random: bool = False) -> SampleLoss:
+    def score(self, sample: DrawnInput, *, tie_seed: str = "", is_random: bool = False) -> SampleLoss:
         """Return the loss on a sample that fits. Raises Disqualified and Stopped."""
         placement = self.placement(sample, tie_seed)
         admitted = set(placement.admitted)
@@ -98,7 +98,7 @@ class Scorer:
             self.worst_loss = found.loss
         return found
 
-    def _disqualify(self, sample: Sample, failure: str) -> Disqualified:
+    def _disqualify(self, sample: DrawnInput, failure: str) -> Disqualified:
         self.failure = failure
         self.worst = sample
         return Disqualified()

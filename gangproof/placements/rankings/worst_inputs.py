@@ -13,7 +13,7 @@ from typing import Final
 
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.rankings.record import WorstInput
-from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sample, numbered
+from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, DrawnInput, numbered
 from gangproof.placements.rankings.scoring import Scorer
 from gangproof.runtime.arguments import value_text
 from gangproof.runtime.files import OutputKind, write_text
@@ -54,11 +54,13 @@ def _search_counts(scorer: Scorer, steps: int, seed: int, tie_seed: str) -> None
     # The search puts a number before the name of each shape. These names have no dash, and so survive that.
     shape_of = {f"shape{number}": shape for number, shape in enumerate(sampler.sizes)}
 
-    def sample_of(cluster: Cluster) -> Sample:
-        return Sample({gang.name: shape_of[gang.name.rpartition("-")[2]] for gang in cluster.applications}, node_names)
+    def sample_of(cluster: Cluster) -> DrawnInput:
+        return DrawnInput(
+            {gang.name: shape_of[gang.name.rpartition("-")[2]] for gang in cluster.applications}, node_names
+        )
 
     found = find_worst_workload(
-        sampler.workload(Sample(shape_of, node_names), scorer.row),
+        sampler.workload(DrawnInput(shape_of, node_names), scorer.row),
         lambda cluster: scorer.placement(sample_of(cluster), tie_seed),
         seed=seed,
         steps=steps,
@@ -66,7 +68,7 @@ def _search_counts(scorer: Scorer, steps: int, seed: int, tie_seed: str) -> None
         progress=lambda tried, loss: sampler.check_time(),
     )
     if shapes := list(sampler.fitting(sample_of(found.cluster), found.planted).shape_of.values()):
-        scorer.score(Sample(numbered(shapes), node_names), tie_seed=tie_seed)
+        scorer.score(DrawnInput(numbered(shapes), node_names), tie_seed=tie_seed)
 
 
 def worst_files(folder: Path, rows: Sequence[Row]) -> dict[str, Path]:

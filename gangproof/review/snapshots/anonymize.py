@@ -17,7 +17,7 @@ from typing import Any, Final
 from gangproof.review.snapshots import public
 from gangproof.review.snapshots.devices import with_selector_results
 from gangproof.review.snapshots.redact import redact
-from gangproof.review.snapshots.rules import Names, Population, Rule
+from gangproof.review.snapshots.rules import FieldRule, Names, Population
 from reference.manifests.core.devices import OF_CLASS
 from reference.manifests.core.objects import RUN_SUFFIX
 from reference.manifests.core.pods import COSCHEDULING_NAMES, SCHEDULER_NAMES
@@ -76,7 +76,7 @@ def anonymize(objects: Objects) -> Objects:
     return {resource: list(filter(None, (redact(obj, names) for obj in own))) for resource, own in objects.items()}
 
 
-def anonymize_value(value: Any, rule: Rule) -> Any:
+def anonymize_value(value: Any, rule: FieldRule) -> Any:
     """Return what ``rule`` keeps of a value, with other names."""
     census = _Census()
     rule.apply(value, census)

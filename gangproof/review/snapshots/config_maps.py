@@ -11,7 +11,7 @@ from typing import Any, Final
 import yaml
 
 from gangproof.review.snapshots.kept import configuration, rule_of
-from gangproof.review.snapshots.rules import Names, Rule
+from gangproof.review.snapshots.rules import FieldRule, Names
 from reference.errors import InputError
 from reference.manifests.autoscalers.cluster_autoscaler import AUTOSCALER, NodeGroup, node_groups
 from reference.manifests.known_kinds import SCHEDULER_CONFIGURATION
@@ -65,7 +65,7 @@ def _group_status(group: NodeGroup, names: Names) -> dict[str, Any]:
     }
 
 
-def rule_of_text(key: str, text: str) -> Rule | None:
+def rule_of_text(key: str, text: str) -> FieldRule | None:
     """Return the rule for a value of a ConfigMap that configures Volcano, Kueue or kube-scheduler."""
     if key.startswith("volcano-scheduler") and key.endswith(".conf"):
         return configuration.VOLCANO
@@ -81,7 +81,7 @@ def _file_name(key: str, names: Names) -> str:
     return prefix + names.name(stem) + dot + (extension if is_extension else names.name(extension))
 
 
-def _reduce(text: str, rule: Rule, names: Names) -> str:
+def _reduce(text: str, rule: FieldRule, names: Names) -> str:
     documents = yaml_fields(text, "")
     kept = [_with_plain_keys(rule.apply(each.value, names)) for each in documents]
     nodes = (_node(value, source) for value, source in zip(kept, documents, strict=True))

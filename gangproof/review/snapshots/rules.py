@@ -70,7 +70,7 @@ class Names:
         return known_phrases(text, self._known_words)
 
 
-class Rule(ABC):
+class FieldRule(ABC):
     """What to keep of a value. A rule applies to each element of a list."""
 
     def apply(self, value: Any, names: Names) -> Any:
@@ -82,7 +82,7 @@ class Rule(ABC):
     @abstractmethod
     def _apply(self, value: Any, names: Names) -> Any: ...
 
-    def member(self, key: str) -> Rule | None:
+    def member(self, key: str) -> FieldRule | None:
         """Return the rule of a mapping's member, or None if its value is not kept."""
         return None
 
@@ -93,7 +93,7 @@ def removed(value: Any) -> Any:
 
 
 @dataclass(frozen=True, slots=True)
-class Scalar(Rule):
+class Scalar(FieldRule):
     """A number, a boolean or a text, which goes through ``convert``."""
 
     convert: Callable[[str, Names], str]
@@ -105,7 +105,7 @@ class Scalar(Rule):
 
 
 @dataclass(frozen=True, slots=True)
-class Name(Rule):
+class Name(FieldRule):
     """A name of this ``population``. YAML reads a name such as an account's ID as a number, unless it is in quotes."""
 
     population: Population = ""
@@ -120,10 +120,10 @@ class Name(Rule):
 
 
 @dataclass(frozen=True, slots=True)
-class Struct(Rule):
+class Struct(FieldRule):
     """A mapping with known fields. With ``keeps_names``, the others keep their names, so that they can be caveats."""
 
-    members: Mapping[str, Rule]
+    members: Mapping[str, FieldRule]
     keeps_names: bool = True
     omitted: frozenset[str] = frozenset()
     """Fields that do not even keep their names."""
@@ -141,38 +141,38 @@ class Struct(Rule):
                 kept[names.field(key)] = removed(each)
         return self.finish(value, kept) if self.finish else kept
 
-    def member(self, key: str) -> Rule | None:
+    def member(self, key: str) -> FieldRule | None:
         """Return the rule of a field."""
         return self.members.get(key)
 
-    def plus(self, values: str = "", /, **rules: Rule) -> Struct:
+    def plus(self, values: str = "", /, **rules: FieldRule) -> Struct:
         """Return the same rule with more fields."""
         return replace(self, members={**self.members, **fields(values, **rules).members})
 
 
 @dataclass(frozen=True, slots=True)
-class Map(Rule):
+class Map(FieldRule):
     """A mapping with keys that users choose. ``special`` has the rules of particular keys."""
 
     keys: Scalar | Name
-    values: Rule
-    special: Mapping[str, Rule] = field(default_factory=dict)
+    values: FieldRule
+    special: Mapping[str, FieldRule] = field(default_factory=dict)
 
     def _apply(self, value: Any, names: Names) -> Any:
         if type(value) is not dict:
             return removed(value)
         return {self.keys.apply(key, names): self.member(key).apply(each, names) for key, each in value.items()}
 
-    def member(self, key: str) -> Rule:
+    def member(self, key: str) -> FieldRule:
         """Return the rule of a value."""
         return self.special.get(key, self.values)
 
 
 @dataclass(frozen=True, slots=True)
-class Selected(Rule):
+class Selected(FieldRule):
     """A mapping of which ``select`` chooses the members to keep. ``rename`` converts their keys."""
 
-    select: Callable[[str], Rule | None]
+    select: Callable[[str], FieldRule | None]
     rename: Callable[[str, Names], str] = lambda key, names: key
 
     def _apply(self, value: Any, names: Names) -> Any:
@@ -181,47 +181,47 @@ class Selected(Rule):
         rules = ((key, self.select(key)) for key in value)
         return {self.rename(key, names): rule.apply(value[key], names) for key, rule in rules if rule}
 
-    def member(self, key: str) -> Rule | None:
+    def member(self, key: str) -> FieldRule | None:
         """Return the rule of a value."""
         return self.select(key)
 
 
 @dataclass(frozen=True, slots=True)
-class Custom(Rule):
+class Custom(FieldRule):
     """A value that a function reduces. ``inner`` describes its members, if it has any."""
 
     function: Callable[[Any, Names], Any]
-    inner: Callable[[str], Rule | None] = lambda key: None
+    inner: Callable[[str], FieldRule | None] = lambda key: None
 
     def _apply(self, value: Any, names: Names) -> Any:
         return self.function(value, names)
 
-    def member(self, key: str) -> Rule | None:
+    def member(self, key: str) -> FieldRule | None:
         """Return the rule of a member."""
         return self.inner(key)
 
 
-def fields(values: str = "", /, **rules: Rule) -> Struct:
+def fields(values: str = "", /, **rules: FieldRule) -> Struct:
     """Keep the scalars that ``values`` lists, and the members that have a rule. The others keep only their names."""
     return Struct({**dict.fromkeys(values.split(), VALUE), **rules})
 
 
-def only(values: str = "", /, **rules: Rule) -> Struct:
+def only(values: str = "", /, **rules: FieldRule) -> Struct:
     """Like ``fields``, but omit the others altogether. This is for places where no caveat looks."""
     return replace(fields(values, **rules), keeps_names=False)
 
 
-def each_of(keys: str, rule: Rule) -> dict[str, Rule]:
+def each_of(keys: str, rule: FieldRule) -> dict[str, FieldRule]:
     """Return the same rule for several fields."""
     return dict.fromkeys(keys.split(), rule)
 
 
-def recursive(rule: Callable[[], Rule]) -> Rule:
+def recursive(rule: Callable[[], FieldRule]) -> FieldRule:
     """Refer to a rule that is not defined yet."""
     return Custom(lambda value, names: rule().apply(value, names), lambda key: rule().member(key))
 
 
-def in_json(rule: Rule) -> Rule:
+def in_json(rule: FieldRule) -> FieldRule:
     """Apply a rule to the JSON inside a text. Invalid JSON is removed, and so stays invalid."""
 
     def reduce(text: Any, names: Names) -> Any:

@@ -36,7 +36,7 @@ from reference.manifests.yunikorn.labels import (
     application_id,
     is_placeholder,
 )
-from reference.manifests.yunikorn.origins import Origins
+from reference.manifests.yunikorn.origins import OriginFinder
 from reference.manifests.yunikorn.placement import PlacementManager
 from reference.manifests.yunikorn.runs import age_order, current_run
 from reference.manifests.yunikorn.timeouts import leftover_placeholders
@@ -54,7 +54,7 @@ class ApplicationReader:
         self._queues = ApplicationQueues(queues, builder.index)
         enabled = {key for key, text in options.items() if text.lower() in ("1", "t", "true")}
         self._generates_unique_ids = "admissionController.filtering.generateUniqueAppId" in enabled
-        self._origins = Origins(builder, has_gangs="service.disableGangScheduling" not in enabled)
+        self._origins = OriginFinder(builder, has_gangs="service.disableGangScheduling" not in enabled)
         self.gangs = GangReader(builder, self._origins, self._queues)
         classes = builder.index.of("scheduling.k8s.io", "PriorityClass")
         self._opted_out = {obj.name for obj in classes if obj.annotations().raw.get(ALLOW_PREEMPTION) == "false"}

@@ -38,7 +38,7 @@ from reference.manifests.yunikorn.labels import (
     task_group_name,
 )
 from reference.manifests.yunikorn.lost_pods import minimum_after_losses
-from reference.manifests.yunikorn.origins import Origins
+from reference.manifests.yunikorn.origins import OriginFinder
 from reference.manifests.yunikorn.placeholders import as_admitted
 from reference.manifests.yunikorn.runs import failed_application_hold
 from reference.manifests.yunikorn.task_groups import (
@@ -56,7 +56,7 @@ _CORE_REFUSAL: Final = "request is waiting for cluster resources"
 class GangReader:
     """Adds gangs to a builder."""
 
-    def __init__(self, builder: ClusterBuilder, origins: Origins, queues: ApplicationQueues) -> None:
+    def __init__(self, builder: ClusterBuilder, origins: OriginFinder, queues: ApplicationQueues) -> None:
         self._builder = builder
         self._diagnostics = builder.diagnostics
         self._origins = origins

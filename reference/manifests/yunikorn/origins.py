@@ -30,7 +30,7 @@ from reference.manifests.yunikorn.task_groups import (
 from reference.parsing.document import ManifestError
 
 
-class Origins:
+class OriginFinder:
     """``has_gangs`` is False if YuniKorn's configuration disables gang scheduling."""
 
     def __init__(self, builder: ClusterBuilder, *, has_gangs: bool) -> None:

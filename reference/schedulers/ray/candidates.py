@@ -23,7 +23,7 @@ Ties = Callable[[str], tuple[float, ...]]
 """The tie-breakers of a node type. Larger is better."""
 
 
-class Demand:
+class SortedRequests:
     """The requests of one pass, sorted, and how many of each are left."""
 
     def __init__(self, needs: Sequence[Need], counts: Sequence[int]) -> None:
@@ -61,7 +61,7 @@ class _Group:
 class Candidates:
     """The candidate nodes for the remaining ``demand``, in the order of ``add``."""
 
-    def __init__(self, demand: Demand, source: Source, *, rules: Rules, alike_once: bool, ties: Ties) -> None:
+    def __init__(self, demand: SortedRequests, source: Source, *, rules: Rules, alike_once: bool, ties: Ties) -> None:
         self._demand, self._source, self._ties = demand, source, ties
         self._rules, self._alike_once = rules, alike_once
         self._groups: dict[object, _Group] = {}

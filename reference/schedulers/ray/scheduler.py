@@ -17,7 +17,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from reference.schedulers.ray.arithmetic import Amount
-from reference.schedulers.ray.candidates import Candidates, Demand
+from reference.schedulers.ray.candidates import Candidates, SortedRequests
 from reference.schedulers.ray.edition import Edition
 from reference.schedulers.ray.limits import (
     Nodes,
@@ -124,7 +124,7 @@ def try_schedule(
     unit = request.arithmetic.unit
     rules = Rules(edition.has_labels, unit, request.conserve_gpu_nodes)
     ordered = sorted(requests, key=lambda counted: request_order(counted[0], edition), reverse=True)
-    demand = Demand([Need.of(each, unit) for each, _ in ordered], [count for _, count in ordered])
+    demand = SortedRequests([Need.of(each, unit) for each, _ in ordered], [count for _, count in ordered])
     if not demand.waiting:
         return nodes, []
 
@@ -143,7 +143,9 @@ def try_schedule(
     return packed, [(each, left) for (each, _), left in zip(ordered, demand.remaining, strict=True) if left]
 
 
-def _onto_existing(nodes: Nodes, demand: Demand, source: Source, candidates: Candidates, edition: Edition) -> Nodes:
+def _onto_existing(
+    nodes: Nodes, demand: SortedRequests, source: Source, candidates: Candidates, edition: Edition
+) -> Nodes:
     """Return the filled nodes in the order in which they were chosen, then the others."""
     exhausted: Nodes = []
     if edition.sets_exhausted_aside:
@@ -158,7 +160,7 @@ def _onto_existing(nodes: Nodes, demand: Demand, source: Source, candidates: Can
     return packed + [node for number, node in enumerate(nodes, 1) if number not in chosen] + exhausted
 
 
-def _set_aside(nodes: Nodes, demand: Demand, source: Source) -> tuple[Nodes, Nodes]:
+def _set_aside(nodes: Nodes, demand: SortedRequests, source: Source) -> tuple[Nodes, Nodes]:
     """Split off the running nodes that have the resources for no request."""
     useful: Nodes = []
     exhausted: Nodes = []
@@ -172,7 +174,7 @@ def _set_aside(nodes: Nodes, demand: Demand, source: Source) -> tuple[Nodes, Nod
     return useful, exhausted
 
 
-def _onto_new(packed: Nodes, demand: Demand, candidates: Candidates, request: SchedulingRequest) -> None:
+def _onto_new(packed: Nodes, demand: SortedRequests, candidates: Candidates, request: SchedulingRequest) -> None:
     """Launch nodes until no new node fits a request.
 
     Each type below its maximum has one candidate. A chosen type moves to the end, so equal types take turns.

@@ -18,9 +18,9 @@ from gangproof.review.snapshots.rules import (
     USER,
     VALUE,
     Custom,
+    FieldRule,
     Map,
     Names,
-    Rule,
     Scalar,
     Selected,
     Struct,
@@ -79,7 +79,7 @@ _NAMESPACES: Final = Scalar(
     lambda text, names: ",".join(names.pattern(p, "namespace") if p.strip() else p for p in text.split(","))
 )
 POLICY_GROUP: Final = Scalar(lambda text, names: text if text == "queues" else names.name(text))
-SHIM_OPTIONS: Final[dict[str, Rule]] = {
+SHIM_OPTIONS: Final[dict[str, FieldRule]] = {
     "service.policyGroup": POLICY_GROUP,
     **each_of("service.disableGangScheduling", VALUE),
     **each_of("admissionController.filtering.generateUniqueAppId", VALUE),
@@ -109,7 +109,7 @@ def _plugin(plugin: Any, names: Names) -> Any:
     return Map(FIELD, _SWITCH, {"name": VALUE, "arguments": arguments}).apply(plugin, names)
 
 
-def _argument(key: str) -> Rule:
+def _argument(key: str) -> FieldRule:
     if key.endswith(".resources"):
         return _RESOURCE_LIST
     return _SWITCH if is_numeric_argument(key) or "enable" in key.lower() else _UNREAD

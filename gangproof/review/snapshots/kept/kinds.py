@@ -19,9 +19,9 @@ from gangproof.review.snapshots.rules import (
     PRESENCE,
     TAG,
     Custom,
+    FieldRule,
     Map,
     Names,
-    Rule,
     Scalar,
     Selected,
     Struct,
@@ -66,7 +66,7 @@ def _component(component: Any, names: Names) -> Any:
     return _COMPONENT.apply(component, names)
 
 
-def _along(paths: list[list[str]], base: Struct) -> Rule:
+def _along(paths: list[list[str]], base: Struct) -> FieldRule:
     if [] in paths:
         return base.plus(**TEMPLATE.members)
     below = {key: [path[1:] for path in paths if path[0] == key] for key, *_ in paths}

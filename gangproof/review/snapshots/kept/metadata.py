@@ -34,8 +34,8 @@ from gangproof.review.snapshots.rules import (
     PRESENCE,
     USER,
     VALUE,
+    FieldRule,
     Names,
-    Rule,
     Scalar,
     Selected,
     Struct,
@@ -48,7 +48,7 @@ from reference.manifests.fields import ANNOTATIONS as UNMODELLED_ANNOTATIONS
 from reference.manifests.yunikorn.task_groups import POLICY_PARAMETERS
 
 
-def _ignoring_case(rule: Struct) -> Rule:
+def _ignoring_case(rule: Struct) -> FieldRule:
     """Match keys in any case, as YuniKorn's Go code does when it reads JSON. An unknown field keeps only its key."""
     members = {key.lower(): member for key, member in rule.members.items()}
     return Selected(
@@ -73,14 +73,14 @@ def _label_pairs(text: str, names: Names) -> str:
     return ",".join(f"{names.key(key.strip())}{sign}{names.name(value)}" for key, sign, value in pairs)
 
 
-def _under(domain: str, keys: str, rule: Rule) -> dict[str, Rule]:
+def _under(domain: str, keys: str, rule: FieldRule) -> dict[str, FieldRule]:
     """Give one rule to the annotations ``domain/KEY``."""
     return {f"{domain}/{key}": rule for key in keys.split()}
 
 
 # One entry of the JSON list in YuniKorn's annotation task-groups.
 _TASK_GROUP: Final = fields("minMember", name=NAME, minResource=AMOUNTS, labels=LABELS, annotations=only(), **PLACEMENT)
-_ANNOTATIONS: Final[dict[str, Rule]] = {
+_ANNOTATIONS: Final[dict[str, FieldRule]] = {
     **_under("gangproof.dev", "weight", VALUE),
     **each_of("karpenter.sh/do-not-disrupt cluster-autoscaler.kubernetes.io/safe-to-evict", VALUE),
     **_under("scheduling.k8s.io", "group-name", NAME),
@@ -118,7 +118,7 @@ _ANNOTATIONS: Final[dict[str, Rule]] = {
 }
 
 
-def _annotation(key: str) -> Rule | None:
+def _annotation(key: str) -> FieldRule | None:
     """Return the rule for one annotation, or None to drop it. One that only causes a caveat keeps just its key."""
     is_caveat = key in UNMODELLED_ANNOTATIONS or key.startswith("volcano.sh/oversubscription-")
     return _ANNOTATIONS.get(key, PRESENCE if is_caveat else None)

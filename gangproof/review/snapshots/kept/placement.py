@@ -23,8 +23,8 @@ from gangproof.review.snapshots.rules import (
     NAMESPACE,
     TAG,
     USER,
+    FieldRule,
     Map,
-    Rule,
     each_of,
     fields,
     only,
@@ -49,7 +49,7 @@ _POD_AFFINITY: Final = fields(
     requiredDuringSchedulingIgnoredDuringExecution=_POD_TERM,
     preferredDuringSchedulingIgnoredDuringExecution=fields("weight", podAffinityTerm=_POD_TERM),
 )
-PLACEMENT: Final[dict[str, Rule]] = {
+PLACEMENT: Final[dict[str, FieldRule]] = {
     "nodeSelector": LABELS,
     "tolerations": TOLERATION,
     "topologySpreadConstraints": _POD_TERM.plus(

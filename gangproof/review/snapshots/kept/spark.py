@@ -19,8 +19,8 @@ from gangproof.review.snapshots.rules import (
     RESOURCE,
     SCHEDULER,
     VALUE,
+    FieldRule,
     Names,
-    Rule,
     Scalar,
     Selected,
     fields,
@@ -50,7 +50,7 @@ _VOLUME_SETTING: Final = re.compile(
 )
 
 
-def _rule_of_setting(key: str) -> Rule | None:
+def _rule_of_setting(key: str) -> FieldRule | None:
     """Return the rule for the value of a setting, or None if the setting is dropped."""
     if match := _VOLUME_SETTING.fullmatch(key):
         return VALUE if match["option"] == "sizeLimit" else Scalar(_claim_or_class_name)

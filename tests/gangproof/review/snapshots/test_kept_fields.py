@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from gangproof.review.snapshots.collect import collected_kinds
 from gangproof.review.snapshots.kept import KINDS, configuration, rule_of
 from gangproof.review.snapshots.redact import redact, redacting
-from gangproof.review.snapshots.rules import PRESENCE, Rule, Struct
+from gangproof.review.snapshots.rules import PRESENCE, FieldRule, Struct
 from reference.manifests.fields import NOT_MODELLED
 from reference.parsing import roots
 from reference.parsing.document import Field
@@ -45,7 +45,7 @@ class Watched(dict[str, Any]):
     """A mapping that reports each lookup of a key that its rule drops, whether or not the key is present."""
 
     dropped: set[str]
-    rule: Rule
+    rule: FieldRule
     path: str
 
     def note(self, key: str, needs_value: bool) -> None:
@@ -63,7 +63,7 @@ class Watched(dict[str, Any]):
         return super().__contains__(key)
 
 
-def watched(value: Any, rule: Rule | None, path: str, dropped: set[str]) -> Any:
+def watched(value: Any, rule: FieldRule | None, path: str, dropped: set[str]) -> Any:
     if isinstance(value, list):
         return [watched(each, rule, path, dropped) for each in value]
     if not isinstance(value, dict) or rule in (None, PRESENCE) or path.endswith("components.template"):
