@@ -12,7 +12,7 @@ from model.language.terms.expressions import Const, Expr, Symbol, lift
 from model.language.terms.indexing import ComputedElement, bound_symbol
 from model.language.terms.open_values import Open
 from model.language.terms.refused import NoPythonValue
-from model.language.terms.sizes import Opaque, Size
+from model.language.terms.sizes import Opaque, Size, UseKind
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.translation.conditions import Condition, both, either, exists, negation
 from model.language.translation.reading import refuse
@@ -132,7 +132,7 @@ def identical(left: Any, right: Any) -> Any:
         return _is_same_value(left, right)
     for one, other in ((left, right), (right, left)):
         if type(one) in (Open, Size, Opaque) and not isinstance(other, enum.Enum):
-            one._used("is tested with 'is'")
+            one._used("is tested with 'is'", kind=UseKind.TYPE_TEST)
         if isinstance(one, Compound | SetValue) and isinstance(other, NoPythonValue) and one is not other:
             refuse("'is' cannot tell whether two containers are one; compare their contents with ==")
     return left is right

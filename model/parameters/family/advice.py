@@ -10,8 +10,7 @@ from typing import Final
 from gangproof.runtime.owners import owner_of
 from model.language.data.mappings import IN_BY_SIZE
 from model.language.python.errors import Location, nodes_at
-from model.language.python.watching import WHY_INCOMPLETE
-from model.language.terms.sizes import READ, Use
+from model.language.terms.sizes import Use, UseKind
 
 _LEAVE_FIXED: Final = "That file is a bundled spec, so this parameter must stay fixed"
 _NUMBERS: Final = (
@@ -34,17 +33,17 @@ _DECLARATIONS: Final = ("variable", "scalar", "change_variable")
 
 def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
     """What to do about ``use``. Users cannot edit our own specs."""
-    if WHY_INCOMPLETE in use.what:
+    if use.kind is UseKind.UNTRACED:
         return "Run the proof in a process without them"
     if owner_of(use.at.file).is_shipped:
         return _LEAVE_FIXED
     if corrected := _correction(use):
         return corrected
-    if not use.name.isidentifier() and "by_size" in use.name:
+    if use.is_of_by_size:
         return _RESULTS
-    if use.what.startswith("is tested"):
+    if use.kind is UseKind.TYPE_TEST:
         return _PROBES
-    return _TUPLES if use.what == READ else otherwise
+    return _TUPLES if use.kind is UseKind.READ else otherwise
 
 
 def advice_on_difference(line: str) -> str:

@@ -33,7 +33,7 @@ from model.language.python.watching import WHY_INCOMPLETE, Watch
 from model.language.terms.environments import spec_frames
 from model.language.terms.open_tuples import BUILTINS, open_range
 from model.language.terms.open_values import BOUNDS, Open, OpenItems, OpenRange
-from model.language.terms.sizes import SET_ASIDE, Opaque, Record, Size, Use
+from model.language.terms.sizes import SET_ASIDE, DerivedName, Opaque, Record, Size, Use, UseKind
 from model.language.terms.tracing import OPEN
 from model.parameters.family.callees import is_transparent, unlisted_code, with_contents
 from model.parameters.family.excuses import PATCHING
@@ -81,16 +81,16 @@ class _Tracer:
             return self._watch.call(spec)
         finally:
             if not self._watch.is_complete:
-                self.refuse(f"cannot be followed, because {WHY_INCOMPLETE}")
+                self.refuse(f"cannot be followed, because {WHY_INCOMPLETE}", UseKind.UNTRACED)
             self.close()
 
     def catching(self) -> Location | None:
         frames = (frame for frame in _callers(sys._getframe()) if frame in self._watch.frames)
         return next((at for frame in frames for at in catching_lines(frame)), None)
 
-    def refuse(self, what: str) -> None:
+    def refuse(self, what: str, kind: UseKind = UseKind.OTHER) -> None:
         """Record a use that may concern any parameter, at the spec's latest line."""
-        self._record.uses.append(Use("a parameter", what, self._latest_line))
+        self._record.uses.append(Use(DerivedName("a parameter"), what, self._latest_line, kind))
 
     def close(self) -> None:
         self._last_operands = ()
@@ -120,7 +120,7 @@ class _Tracer:
         elif event == "exception" and self.catching():
             self._record.has_caught = True
             if argument[0] is TypeError:
-                _note("is tested with `except TypeError`", with_contents(self._last_operands), _RESULTS, frame)
+                _note_test("except TypeError", with_contents(self._last_operands), _RESULTS, frame)
         if event == "return" and frame in self._library_calls:
             self._leave_library(frame)
 
@@ -143,15 +143,15 @@ class _Tracer:
         elif callee is range and BOUNDS.get() is not None and any(type(value) is Open for value in arguments):
             stack.replace_callee(frame, open_range)
         elif callee is type or callee is id:
-            _note(f"is tested with `{callee.__name__}`", arguments, _STAND_INS, frame)
+            _note_test(callee.__name__, arguments, _STAND_INS, frame)
         elif callee is callable:
-            _note("is tested with `callable`", arguments, _RESULTS, frame)
+            _note_test("callable", arguments, _RESULTS, frame)
         elif callee is isinstance and len(arguments) == 2:
             _check_class("isinstance", arguments[0], arguments[1], frame)
         elif (callee is hasattr or callee is getattr) and len(arguments) > 1:
             owner, field, *_ = arguments
             is_wrong = type(owner) in _STAND_INS and not hasattr(owner._value, field)
-            _note(f"is tested with `{callee.__name__}`", [owner], _STAND_INS if is_wrong else (*_RESULTS, Size), frame)
+            _note_test(callee.__name__, [owner], _STAND_INS if is_wrong else (*_RESULTS, Size), frame)
         elif name := unlisted_code(callee, arguments):
             given = with_contents([callee, *arguments])
             _note(f"is passed to `{name}`", given, _STAND_INS, frame)
@@ -185,9 +185,12 @@ class _Tracer:
         """Move the uses in libraries to the line of the spec that has called ``frame``."""
         uses = self._record.uses
         for index in range(self._library_calls.pop(frame), len(uses)):
-            if uses[index].at.file in self._library_files:
-                what = f"{uses[index].what} by `{_function_name(frame)}`"
-                uses[index] = Use(uses[index].name, what, _location(frame.f_back or frame))
+            use = uses[index]
+            if use.at.file in self._library_files:
+                # A read can be followed only in the spec's own modules, whose built-in functions we replace.
+                kind = UseKind.OTHER if use.kind is UseKind.READ else use.kind
+                what = f"{use.what} by `{_function_name(frame)}`"
+                uses[index] = Use(use.name, what, _location(frame.f_back or frame), kind)
 
     def _replace(self, names: dict[str, Any], builtins: dict[str, Any]) -> None:
         for name in builtins.keys() - names.keys():
@@ -261,19 +264,26 @@ def _note(what: str, values: Iterable[Any], misjudged: tuple[type, ...], frame: 
             value._used(what, _location(frame))
 
 
+def _note_test(test: str, values: Iterable[Any], misjudged: tuple[type, ...], frame: FrameType) -> None:
+    """Like `_note`, for a ``test`` of class or identity, such as "isinstance"."""
+    for value in values:
+        if type(value) in misjudged:
+            value._used(f"is tested with `{test}`", _location(frame), kind=UseKind.TYPE_TEST)
+
+
 def _check_instruction(step: stack.Step, frame: FrameType) -> None:
     match step.opname:
         case test if test == "IS_OP" or test.endswith("_NONE"):
             pair = stack.operands(frame, 2) if test == "IS_OP" else [*stack.operands(frame, 1), None]
             if any(type(value) in _STAND_INS for value in pair) and _may_be_same(*pair):
-                _note("is tested with `is`", pair, _STAND_INS, frame)
+                _note_test("is", pair, _STAND_INS, frame)
         case "MATCH_CLASS":
             subject, kind, _ = stack.operands(frame, 3)
             _check_class("match", subject, kind, frame)
         case "MATCH_MAPPING":
-            _note("is tested with `match`", stack.operands(frame, 1), _RESULTS, frame)
+            _note_test("match", stack.operands(frame, 1), _RESULTS, frame)
         case "MATCH_SEQUENCE":
-            _note("is tested with `match`", stack.operands(frame, 1), (*_RESULTS, OpenItems), frame)
+            _note_test("match", stack.operands(frame, 1), (*_RESULTS, OpenItems), frame)
         case "LOAD_ATTR" if step.argval in _OWN_ATTRIBUTES:
             misjudged = (*_RESULTS, Size) if step.argval == "__class__" else _STAND_INS
             _note(f"is queried for its {step.argval}", stack.operands(frame, 1), misjudged, frame)
@@ -284,7 +294,7 @@ def _check_class(word: str, subject: Any, classes: Any, frame: FrameType) -> Non
     is_wrong = False
     with contextlib.suppress(TypeError):  # for `tuple[int, ...]`, which the spec's own call is about to refuse too
         is_wrong = type(subject) in _STAND_INS and isinstance(subject, classes) != isinstance(subject._value, classes)
-    _note(f"is tested with `{word}`", [subject], _STAND_INS if is_wrong else _RESULTS, frame)
+    _note_test(word, [subject], _STAND_INS if is_wrong else _RESULTS, frame)
 
 
 def _enter_bundled_spec(frame: FrameType) -> None:

@@ -10,7 +10,7 @@ from typing import Any, Final
 from gangproof.runtime.deadline import Deadline, OutOfTime
 from model.language import Machine, SpecError
 from model.language.terms.open_values import BOUNDS, names_in_term
-from model.language.terms.sizes import Term
+from model.language.terms.sizes import Term, Use
 from model.parameters.budget import OutOfWork, WorkBudget
 from model.parameters.cost import cost_to_build
 from model.parameters.family.paths import Path, UnsupportedUse, paths
@@ -105,7 +105,7 @@ def _paths(build: Build, box: Box, regions: Regions, budget: WorkBudget) -> list
                 raise NeedsValues(_compared_last(path), "it is compared too often")
             budget.spend(_TRACING * cost_to_build(path.machine) if path.machine else _COST_TO_REJECT)
     except UnsupportedUse as why:
-        raise NeedsValues(_named_in([use.name for use in why.uses], box), str(why.uses[0])) from None
+        raise NeedsValues(_numbers_used(why.uses, box), str(why.uses[0])) from None
     except NeedsValues, OutOfTime, OutOfWork:
         raise
     except Exception as error:  # noqa: BLE001 - plain builds decide whether the spec or the open call is at fault
@@ -119,13 +119,10 @@ def _compared_last(path: Path) -> Collection[str]:
     return names_in_term(path.region[-1]) if path.region else ()
 
 
-def _named_in(descriptions: Sequence[str], box: Box) -> list[str]:
-    """The open numbers that the uses name. One that names none may concern any.
-
-    A description is a name such as ``size[0]``, or a phrase such as "a result of by_size, which depends on quota,".
-    """
-    words = {parameter_of(word.rstrip(",")) for text in descriptions for word in text.split()}
-    return [number for number in box.open_numbers if parameter_of(number) in words] or box.open_numbers
+def _numbers_used(uses: Sequence[Use], box: Box) -> list[str]:
+    """The open numbers of the parameters that ``uses`` concern, or all if those are unknown."""
+    used = {parameter_of(name) for use in uses for name in use.parameters}
+    return [number for number in box.open_numbers if parameter_of(number) in used] or box.open_numbers
 
 
 class _RegionsOfBox(Regions):
