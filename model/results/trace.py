@@ -130,6 +130,8 @@ class Evidence:
     quantities: tuple[Quantity, ...] = ()
     involved: frozenset[frozenset[str]] = field(default=frozenset(), compare=False, repr=False, kw_only=True)
     """The indices of the cells and helpers that violate the property, also in the cases that ``reasons`` omits."""
+    heading_with_calls: str = field(default="", compare=False, repr=False, kw_only=True)
+    """The heading for a reader who sees no numbers of steps: "after admit(app1)" in place of "after step 7"."""
     place: str = field(default="", compare=False, repr=False, kw_only=True)
     """Such as "After step 7", if ``heading`` says only where the property is violated."""
     summary: str = field(default="", compare=False, repr=False, kw_only=True)

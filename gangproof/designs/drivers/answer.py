@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import re
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -12,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof.designs.blocks import spec_line
 from gangproof.designs.drivers.record import DrawnSets, DriverRecord
 from gangproof.designs.guards import guard_blocks
-from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table, edited
+from gangproof.output.document import Block, Code, Details, Headline, Lines, Section, Table
 from gangproof.output.text import NO_BREAK
 from gangproof.runtime.english import counted
 from model.driving.failures import Failure
@@ -21,7 +20,7 @@ from model.driving.untaken import Untaken
 from model.driving.vocabulary import call_text
 from model.parameters.tuples import is_numeric
 from model.results.display.runs import evidence_blocks, run_of
-from model.results.trace import Evidence, NamedState, Trace, show
+from model.results.trace import Evidence, NamedState, show
 from model.results.wording import format_values, listed, listed_briefly
 from specs._support.subjects import subject_of
 
@@ -36,8 +35,6 @@ _UNTAKEN: Final = {
     Untaken.DECLINED: "declined by the driver",
     Untaken.IMPOSSIBLE: "impossible at {}",
 }
-_CELL_FILE: Final = re.compile(r"[^\s\"]*/ipykernel_\d+/\d+\.py:")
-"""The file of a notebook's cell, which has another name in each kernel."""
 
 
 def document(result: DriverRecord, command: Sequence[str]) -> Iterator[Block]:
@@ -69,15 +66,12 @@ def cause(failure: Failure) -> Iterator[Block]:
         for guard in (failure.guard, *failure.alternatives):
             yield from guard_blocks(guard, "there")
     elif failure.trace and failure.trace.evidence:
-        evidence = _for_code(failure.trace.evidence, failure.trace)
-        yield from edited(evidence_blocks(evidence), lambda text: _CELL_FILE.sub("in a cell, line ", text))
+        yield from evidence_blocks(_for_code(failure.trace.evidence))
 
 
-def _for_code(evidence: Evidence, trace: Trace) -> Evidence:
+def _for_code(evidence: Evidence) -> Evidence:
     """Name steps by their calls, because the table numbers only inputs. The spec's fairness does not bind code."""
-    heading = re.sub(r", as in step \d+", "", evidence.heading)
-    heading = re.sub(r"\bstep (\d+)", lambda found: trace.steps[int(found[1]) - 1].call, heading)
-    return replace(evidence, heading=heading, assumptions=None)
+    return replace(evidence, heading=evidence.heading_with_calls or evidence.heading, assumptions=None)
 
 
 def _headline(result: DriverRecord) -> str:

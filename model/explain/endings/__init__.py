@@ -39,8 +39,8 @@ def ending_of(run: Replayed, claim: Property | None) -> Ending:
     elif claim is None:  # of the built-in properties, only "deadlock_free" is left
         ending = finite.deadlock(narrator)
     elif claim.is_generated:  # the language has added it, because the spec reads x[holder] and holder may be none
-        heading = f"An index is none {place_of(run.last)}"
-        ending = Ending(Evidence(doc_summary(claim.doc), heading, reasons=()), block(heading))
+        heading = narrator.heading(lambda names: f"An index is none {place_of(run.last, names)}")
+        ending = Ending(heading.evidence(doc_summary(claim.doc)), block(heading.with_numbers))
     elif claim.kind is PropertyKind.POSSIBLE:  # a goal that must stay reachable
         ending = finite.lost_goal(narrator, claim)
     elif trace.loop_start is None:

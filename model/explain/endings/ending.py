@@ -12,9 +12,9 @@ of a variable, such as ``phase[app1]``, and a *call* is an action with arguments
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from model.explain.blocked import Blocked, Elements, blocked, blocked_lines
 from model.explain.facts import Fact, Kind, leaves, reasons
@@ -49,6 +49,26 @@ class Ending:
     """Whether the trouble is that the run cannot go on, so that no step is at fault."""
 
 
+type StepNames = Callable[[int], str]
+"""Returns what a sentence calls the step with this number."""
+
+
+def by_number(step: int) -> str:
+    """The usual `StepNames`."""
+    return f"step {step}"
+
+
+class Heading(NamedTuple):
+    """The first sentence of the evidence, for a reader who sees the numbers of the steps and for one who does not."""
+
+    with_numbers: str
+    with_calls: str
+
+    def evidence(self, claim: str, reasons: tuple[Reason, ...] = ()) -> Evidence:
+        """Return the ``reasons`` under this heading. ``claim`` is the description of the property."""
+        return Evidence(claim, self.with_numbers, reasons, heading_with_calls=self.with_calls)
+
+
 class Narrator:
     """Turns facts about the states of ``run`` into lines, and remembers which steps those name."""
 
@@ -56,7 +76,12 @@ class Narrator:
         self.run: Final = run
         self.key_steps: Final[set[int]] = set()
 
-    def evidence(self, claim: Property, heading: str, facts: list[Fact], cases: list[Environment]) -> Evidence:
+    def heading(self, sentence: Callable[[StepNames], str]) -> Heading:
+        """Write ``sentence`` twice: with "step 3", and with the call of that step, such as "admit(app1)"."""
+        steps = self.run.trace.steps
+        return Heading(with_numbers=sentence(by_number), with_calls=sentence(lambda step: steps[step - 1].call))
+
+    def evidence(self, claim: Property, heading: Heading, facts: list[Fact], cases: list[Environment]) -> Evidence:
         """Return ``facts`` for the JSON, with the amounts to chart and the elements to mark in a picture.
 
         ``cases`` are the values of its parameters for which ``claim`` is violated: ``[{}]`` if it has none. ``facts``
@@ -73,8 +98,8 @@ class Narrator:
             reasoner = run.reasoner(run.last - 1 if is_step else run.last, is_thorough=True)
             all_facts = [fact for case in cases for fact in reasoner.facts(claim.condition, case)]
             at_fault |= involved(machine, all_facts)
-        charts = quantities(run, facts, is_step=is_step)
-        return Evidence(doc_summary(claim.doc), heading, first_few(lines, MAX_REASONS), charts, involved=at_fault)
+        evidence = heading.evidence(doc_summary(claim.doc), first_few(lines, MAX_REASONS))
+        return replace(evidence, quantities=quantities(run, facts, is_step=is_step), involved=at_fault)
 
     def with_history(self, facts: list[Fact], without: Enabled | None = None) -> tuple[Reason, ...]:
         """Return the lines for ``facts``, with "since step N". ``without`` is an ``any_enabled`` to leave out."""
@@ -139,9 +164,9 @@ def elements_of(facts: Iterable[Fact]) -> Elements:
     return {element for fact in leaves(facts) for element in fact.elements}
 
 
-def place_of(state: int) -> str:
+def place_of(state: int, names: StepNames = by_number) -> str:
     """Return the words for the state with this number."""
-    return f"after step {state}" if state else "in the initial state"
+    return f"after {names(state)}" if state else "in the initial state"
 
 
 def block(heading: str, lines: Sequence[Reason] = ()) -> tuple[Reason, ...]:

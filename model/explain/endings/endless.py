@@ -14,13 +14,13 @@ from __future__ import annotations
 import itertools
 from dataclasses import replace
 
-from model.explain.endings.ending import MAX_LINES, Ending, Narrator, block, first_few, place_of
+from gangproof.runtime.english import capitalised
+from model.explain.endings.ending import MAX_LINES, Ending, Heading, Narrator, block, first_few, place_of
 from model.explain.endings.missed_goal import missed_goal
 from model.explain.neglected import assumptions
 from model.language import Property, PropertyKind
 from model.language.printing.statements import doc_summary
 from model.results.story import Reason
-from model.results.trace import Evidence
 from model.semantics.liveness import arguments
 
 
@@ -44,8 +44,9 @@ def _recurring_action(narrator: Narrator, claim: Property, start: int) -> Ending
     """Name the first step of the loop whose action must stop."""
     loop = enumerate(narrator.run.trace.steps[start:], start + 1)
     number, step = next((number, step) for number, step in loop if step.action in claim.counted)
-    heading = f"{step.call} is taken again and again, as in step {number}"
-    return Ending(Evidence(doc_summary(claim.doc), heading, reasons=()), block(heading))
+    recurs = f"{step.call} is taken again and again"
+    heading = Heading(with_numbers=f"{recurs}, as in step {number}", with_calls=recurs)
+    return Ending(heading.evidence(doc_summary(claim.doc)), block(heading.with_numbers))
 
 
 def _recurring_state(narrator: Narrator, claim: Property, start: int) -> Ending:
@@ -56,6 +57,7 @@ def _recurring_state(narrator: Narrator, claim: Property, start: int) -> Ending:
         (step, values) for step, values in cases if not run.reasoner(step).value(claim.condition, values)
     )
     how_often = "stays true forever" if start == run.last else "is true again and again"
-    heading = f"{run.naming.text(claim.event, values)} {how_often}. {place_of(step).capitalize()}"
+    event = run.naming.text(claim.event, values)
+    heading = narrator.heading(lambda names: f"{event} {how_often}. {capitalised(place_of(step, names))}")
     evidence = narrator.evidence(claim, heading, run.reasoner(step).facts(claim.event, values), cases=[])
-    return Ending(replace(evidence, quantities=()), block(heading, first_few(evidence.reasons, MAX_LINES)))
+    return Ending(replace(evidence, quantities=()), block(evidence.heading, first_few(evidence.reasons, MAX_LINES)))

@@ -18,14 +18,23 @@ from __future__ import annotations
 from dataclasses import replace
 
 from model.explain.blocked import demanded_calls, demands_in
-from model.explain.endings.ending import MAX_REASONS, Ending, Narrator, block, elements_of, first_few, place_of
+from model.explain.endings.ending import (
+    MAX_REASONS,
+    Ending,
+    Narrator,
+    StepNames,
+    block,
+    by_number,
+    elements_of,
+    first_few,
+    place_of,
+)
 from model.explain.facts import Fact, Kind
 from model.explain.unreachable import unreachable_parts
 from model.language import Property, PropertyKind
 from model.language.terms.enabling import Enabled
 from model.results.property_verdict import BUILT_IN_CLAIMS
 from model.results.story import Reason
-from model.results.trace import Evidence
 
 
 def deadlock(narrator: Narrator) -> Ending:
@@ -36,10 +45,10 @@ def deadlock(narrator: Narrator) -> Ending:
     unfinished = [fact for end in run.semantics.machine.terminals for fact in reasoner.facts(end.condition, {})]
     calls = narrator.blocked_calls(run.semantics.instances, run.last, blamed=elements_of(unfinished))
 
-    heading = f"No action is enabled {place_of(run.last)}"
+    heading = narrator.heading(lambda names: f"No action is enabled {place_of(run.last, names)}")
     obstacles = [Reason(0, f"{run.semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls]
-    evidence = Evidence(BUILT_IN_CLAIMS.get(run.trace.violated, ""), heading, first_few(obstacles, MAX_REASONS))
-    return Ending(evidence, block(heading, narrator.what_blocks(calls)), is_stuck=True)
+    evidence = heading.evidence(BUILT_IN_CLAIMS.get(run.trace.violated, ""), first_few(obstacles, MAX_REASONS))
+    return Ending(evidence, block(evidence.heading, narrator.what_blocks(calls)), is_stuck=True)
 
 
 def broken_claim(narrator: Narrator, claim: Property) -> Ending:
@@ -47,10 +56,13 @@ def broken_claim(narrator: Narrator, claim: Property) -> Ending:
     run = narrator.run
     is_step = claim.kind is PropertyKind.STEP
     facts = run.reasoner(run.last - 1 if is_step else run.last).facts(claim.condition, {})
-    place = f"in step {run.last}" if is_step else place_of(run.last)
-    heading = place.capitalize()
-    evidence = narrator.evidence(claim, f"{claim.name} is violated {place}", facts, cases=[{}])
-    evidence = replace(evidence, place=heading)
+
+    def place(names: StepNames) -> str:
+        return f"in {names(run.last)}" if is_step else place_of(run.last, names)
+
+    heading = place(by_number).capitalize()
+    violation = narrator.heading(lambda names: f"{claim.name} is violated {place(names)}")
+    evidence = replace(narrator.evidence(claim, violation, facts, cases=[{}]), place=heading)
 
     # An invariant such as ``implies(waits[a], m.enabled(admit, a))`` *demands* that a call is enabled. If it is not,
     # the cause is what blocks that call.
@@ -102,7 +114,9 @@ def lost_goal(narrator: Narrator, claim: Property) -> Ending:
     lost_parts = unreachable_parts(run.semantics, claim.condition, reasoner.state)
     facts = [fact for part, bound_values, _ in lost_parts or () for fact in reasoner.facts(part, bound_values)]
 
-    heading = f"{claim.name} is false {place_of(run.last)}, and no run from there makes it true"
+    heading = narrator.heading(
+        lambda names: f"{claim.name} is false {place_of(run.last, names)}, and no run from there makes it true"
+    )
     evidence = narrator.evidence(claim, heading, facts, cases=[])
     if lost_parts == []:
         reason = Reason(0, "each part of it can still become true, but not all at once")
@@ -112,4 +126,4 @@ def lost_goal(narrator: Narrator, claim: Property) -> Ending:
     calls = narrator.blocked_calls(run.semantics.instances, run.last, blamed=elements_of(facts))
     state = narrator.with_history(facts) or evidence.reasons
     obstacles = narrator.what_blocks([call for call in calls if not call.distance.is_out_of_turn])
-    return Ending(evidence, block(heading, [*state, *obstacles]))
+    return Ending(evidence, block(evidence.heading, [*state, *obstacles]))

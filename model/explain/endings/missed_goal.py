@@ -21,7 +21,7 @@ from typing import Final
 
 from model.explain.blocked import Blocked, Elements, blocked_lines, is_about_others
 from model.explain.decisions import omissions_of
-from model.explain.endings.ending import Ending, Narrator, block, elements_of, place_of
+from model.explain.endings.ending import Ending, Narrator, StepNames, block, by_number, elements_of, place_of
 from model.explain.notes import Notes
 from model.explain.replayed import Replayed
 from model.explain.terms import terms_text
@@ -51,12 +51,16 @@ def missed_goal(narrator: Narrator, claim: Property, start: int) -> Ending:
     values, since = violations[0].values, violations[0].since
 
     goal = run.naming.text(claim.condition, values)
-    heading = f"{goal} is never true"
-    if claim.trigger is not None:
-        heading = f"{run.naming.text(claim.trigger, values)} is true {place_of(since)}, but from then on {heading}"
+    trigger = None if claim.trigger is None else run.naming.text(claim.trigger, values)
+
+    def summary(names: StepNames) -> str:
+        missed = f"{goal} is never true"
+        return missed if trigger is None else f"{trigger} is true {place_of(since, names)}, but from then on {missed}"
+
+    heading = narrator.heading(lambda names: f"{summary(names)}. At the end")
     facts = run.reasoner(run.last).facts(claim.condition, values)
     cases = [violation.values for violation in violations]
-    evidence = replace(narrator.evidence(claim, f"{heading}. At the end", facts, cases), summary=heading)
+    evidence = replace(narrator.evidence(claim, heading, facts, cases), summary=summary(by_number))
 
     blamed = {(symbol.domain, values[symbol.uid]) for symbol in claim.parameters} or elements_of(facts)
     calls = _blocked_toward_goal(narrator, claim, start, blamed)
