@@ -53,7 +53,7 @@ def write_trace(machine: Machine, verdict: Checked, shown: str | None, form: str
     if form == "markdown":
         text = verdict.markdown(result.name)
     else:
-        text = trace_text(machine, result.trace, form, f"{machine.name}, {result.name}: {result.how}")
+        text = trace_text(machine, result.trace, form, f"{machine.name}, {result.name}: {result.how}", result.name)
     if file is None:
         echo(text, nl=False)
     else:

@@ -18,16 +18,17 @@ def steps_json(trace: Trace | None) -> list[StepJson]:
 
 
 class TraceAnswer(TypedDict):
-    """One trace. A lasso repeats the steps after loop_start."""
+    """One trace. A lasso repeats the steps after loop_start. The run is the counterexample or the witness of property."""
 
     spec: str
     about: str
     loop_start: int | None
     trace: list[StepJson]
     parameters: NotRequired[Mapping[str, Any]]
+    property: NotRequired[str]
 
 
-def trace_answer(machine: Machine, about: str, trace: Trace) -> TraceAnswer:
+def trace_answer(machine: Machine, about: str, trace: Trace, property_name: str = "") -> TraceAnswer:
     """Write a trace for ``--trace-format json``."""
     return {
         "spec": machine.name,
@@ -35,4 +36,5 @@ def trace_answer(machine: Machine, about: str, trace: Trace) -> TraceAnswer:
         "loop_start": trace.loop_start,
         "trace": trace.to_json(),
         "parameters": dict(machine.parameters),
+        "property": property_name,
     }

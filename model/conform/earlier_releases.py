@@ -4,6 +4,7 @@ An upgrade can change a bundled spec, so that an old trace is no longer a run of
 therefore carries its machine. One of an early release may not, and then needs ``gangproof migrate``.
 """
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -16,6 +17,12 @@ def meta_of(itf: object) -> Mapping[str, Any]:
     """Return what a trace says about itself, or nothing if it is malformed."""
     meta = itf.get("#meta") if isinstance(itf, Mapping) else None
     return meta if isinstance(meta, Mapping) else {}
+
+
+def property_in_title(title: str) -> str | None:
+    """Up to release 0.13.0, only a trace's title named its property: "gang, node_capacity: violated after 6 steps"."""
+    found = re.search(r", (\S+): ", title)
+    return found[1] if found else None
 
 
 def lacks_its_machine(machine: Machine, itf: object) -> bool:

@@ -19,11 +19,11 @@ _UNKNOWN = "?"  # becomes a type variable
 _FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html"
 
 
-def itf(machine: Machine, trace: Trace, about: str = "") -> dict[str, Any]:
+def itf(machine: Machine, trace: Trace, about: str = "", *, property_name: str = "") -> dict[str, Any]:
     """``trace`` as an ITF object. ``loop`` is the index of the state that the last one repeats.
 
     A faulty step repeats the state before it, with ``fault`` in its ``#meta``. A trace of a bundled spec carries
-    its machine, so that it replays after an upgrade.
+    its machine, so that it replays after an upgrade. ``property_name`` is the property that the run is about.
     """
     states = [_state(trace.initial, {"index": 0})]
     for number, step in enumerate(trace.steps, 1):
@@ -44,6 +44,8 @@ def itf(machine: Machine, trace: Trace, about: str = "") -> dict[str, Any]:
         "vars": list(types),
         "states": states,
     }
+    if property_name:
+        whole["#meta"]["property"] = property_name
     if carried := pack_machine(machine):
         whole["#meta"]["carried"] = carried
     if trace.loop_start is not None:

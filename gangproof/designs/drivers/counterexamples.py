@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -12,6 +11,7 @@ from typing import Any
 from gangproof.designs.specs import Instance, Spec, check_properties, machine
 from gangproof.runtime.arguments import StrPath, value_text
 from gangproof.runtime.errors import FileError, UsageError, UserError
+from model.conform.earlier_releases import property_in_title
 from model.difference.property_change import PropertyChange
 from model.difference.result import Difference
 from model.driving.failures import SavedRun
@@ -132,8 +132,8 @@ def _in_file(file: Path) -> SavedRun | list[Counterexample]:
 def _in_json(content: dict[str, Any]) -> Iterator[Counterexample]:
     if "states" in content:  # ITF
         meta = content["#meta"]
-        if name := _violated_in(meta["description"]):
-            yield _of_trace(name, trace_of_itf(content), dict(meta["parameters"]))
+        if name := meta.get("property") or property_in_title(meta["description"]):
+            yield _of_trace(str(name), trace_of_itf(content), dict(meta["parameters"]))
     elif "new" in content:
         yield from _in_json_of_diff(content)
     elif "properties" in content:  # check --json
@@ -141,7 +141,7 @@ def _in_json(content: dict[str, Any]) -> Iterator[Counterexample]:
         parts = (part for part in content.get("scopes", ()) if part["name"] == content["trace_scope"])
         if (name := content["trace_property"]) in violated:
             yield _of_rows(name, content, next(parts, content)["parameters"])
-    elif name := _violated_in(content["about"]):  # --trace-format json
+    elif name := content.get("property") or property_in_title(content["about"]):  # --trace-format json
         yield _of_rows(name, content, content.get("parameters", {}))
 
 
@@ -161,9 +161,3 @@ def _of_rows(violated: str, traced: Mapping[str, Any], parameters: Mapping[str, 
     steps = tuple((str(row["action"]), *map(str, row["arguments"].values())) for row in traced["trace"][1:])
     loop_start = None if traced["loop_start"] is None else int(traced["loop_start"])
     return Counterexample(str(violated), steps, loop_start, dict(parameters))
-
-
-def _violated_in(title: str) -> str | None:
-    """The title of a trace is like "gang, node_capacity: violated after 6 steps"."""
-    found = re.search(r", (\S+): ", title)
-    return found[1] if found else None
