@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import ast
 import linecache
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from gangproof.runtime.owners import owner_of
 from model.language.data.mappings import IN_BY_SIZE
 from model.language.python.errors import Location, nodes_at
 from model.language.terms.sizes import Use, UseKind
+from model.parameters.family.sizes import MappingLine, VariableLine
 
 _LEAVE_FIXED: Final = "That file is a bundled spec, so this parameter must stay fixed"
 _NUMBERS: Final = (
@@ -46,11 +47,12 @@ def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
     return _TUPLES if use.kind is UseKind.READ else otherwise
 
 
-def advice_on_difference(line: str) -> str:
-    """A further sentence, if ``line`` is a declaration that differs between sizes."""
-    if line.strip("'\"").startswith("mapping "):
+def advice_on_difference(opened: Sequence[str], plain: Sequence[str]) -> str:
+    """A further sentence, if the texts of the open machine and of a plain one first differ in a declaration."""
+    differing = next((line for line, other in zip(plain, opened, strict=False) if line != other), None)
+    if isinstance(differing, MappingLine):
         return f". For a proof, {IN_BY_SIZE}"
-    return f". {_VARIABLES}" if " from [" in line else ""
+    return f". {_VARIABLES}" if isinstance(differing, VariableLine) else ""
 
 
 def brief_reason(use: Use) -> str:

@@ -84,7 +84,7 @@ class Comparisons:
         if (line := difference(mine, theirs)) is not None:
             shown = self._parameters.shown(point)
             problem = f"cannot trace how the spec uses its parameters: at {shown} it has {_readable(line)}"
-            raise Unreadable(problem + advice_on_difference(line), points=[point])
+            raise Unreadable(problem + advice_on_difference(mine, theirs), points=[point])
         self.compared.append(point)
         if len(theirs) < len(mine):
             self.fewer.append(point)

@@ -8,13 +8,14 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any, Final
 
 from model.language import Const, Expr, Lookup, Machine, Op, Sort
+from model.language.data.mappings import MappingTable
 from model.language.data.named import NamingTable
 from model.language.machine.relinking import Relinker
 from model.language.terms.open_values import OpenRange, is_open, names_in_term, term_of
 from model.language.terms.sizes import Names, Opaque, Term
 from model.language.terms.types import INT
 from model.language.terms.variables import OneOf, Parameter, Table, VariableBase
-from model.parameters.family.sizes import behaviour_text, kind_of, resized, uniform_start
+from model.parameters.family.sizes import MappingLine, VariableLine, behaviour_text, kind_of, resized, uniform_start
 from model.parameters.family.terms import as_expression
 from model.parameters.points import Point, sizes_of, value_of
 from model.parameters.smt.signature import Ends, Known
@@ -136,7 +137,8 @@ class Form:
         for table in machine.tables:
             is_unknown = opened.constants.get(table.name, ()) is None
             entries = "by size" if is_unknown else listed(self.constants[table.name] or ())
-            yield f"{kind_of(table)} {table.name}: {_names(table.sorts)} {entries}"
+            line = f"{kind_of(table)} {table.name}: {_names(table.sorts)} {entries}"
+            yield MappingLine(line) if isinstance(table, MappingTable) else line
         for variable in machine.variables:
             if variable.name in self.starts:
                 start = listed([self.starts[variable.name]])
@@ -145,7 +147,7 @@ class Form:
             else:
                 start = sorted(map(str, uniform_start(machine, variable).values))
             domain = "by size" if variable.name in opened.ends else variable.domain
-            yield f"{variable.name}: {_names(variable.sorts)} {domain} from {start}"
+            yield VariableLine(f"{variable.name}: {_names(variable.sorts)} {domain} from {start}")
 
     # ---- the machine for the prover
 
