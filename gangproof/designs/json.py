@@ -18,7 +18,7 @@ def steps_json(trace: Trace | None) -> list[StepJson]:
 
 
 class TraceAnswer(TypedDict):
-    """One trace. A lasso repeats the steps after loop_start. The run is the counterexample or the witness of property."""
+    """The counterexample or the witness of property. A lasso repeats the steps after loop_start."""
 
     spec: str
     about: str

@@ -17,7 +17,7 @@ from gangproof.designs.specs import Instance, Spec, command_arguments, current_m
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Heading, Headline
 from gangproof.runtime.arguments import StrPath, fields_of
-from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.diagnostic import Diagnostic, DiagnosticJson, diagnostics_json
 from gangproof.runtime.errors import UserError
 from model.conform.earlier_releases import earlier_machine, lacks_its_machine, meta_of
 from model.conform.replay import Replayed, replay_itf
@@ -47,6 +47,7 @@ class ReplayAnswer(SpecJson):
     first_wrong_step: int | None
     problem: str | None
     trace: list[StepJson]
+    diagnostics: list[DiagnosticJson]
 
 
 def replay_answer(result: Replay) -> ReplayAnswer:
@@ -59,6 +60,7 @@ def replay_answer(result: Replay) -> ReplayAnswer:
         "first_wrong_step": result.step,
         "problem": result.problem,
         "trace": steps_json(result.trace),
+        "diagnostics": diagnostics_json(result.warnings),
     }
 
 

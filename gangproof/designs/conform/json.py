@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from gangproof.designs.json import steps_json
-from gangproof.output.json_views import At, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from model.conform import Conformance, Divergence
 from model.results.json_types.common import StateJson
 from model.results.json_types.traces import StepJson
@@ -29,6 +29,7 @@ CONFORM = View(
     """Whether a log is a run of the spec. run explains the first matched records. After them the spec may be in
     candidates states, and states lists some.""",
     "spec parameters matched records candidates names budget not_checked",
+    DIAGNOSTICS,
     verdict="ending",
     most_candidates="most",
     first_divergence=At("divergence", Divergence.to_json),

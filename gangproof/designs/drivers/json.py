@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from gangproof.designs.drivers.answer import cause
 from gangproof.designs.json import steps_json
-from gangproof.output.json_views import At, View, each
+from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.output.text import to_text
 from model.driving.failures import Failure
 from model.results.json_types.traces import StepJson
@@ -53,6 +53,7 @@ FUZZ_DRIVER = View(
     parameters is the first set or the one that did not pass. sought is the property of a played counterexample.""",
     "spec parameters driver outcome reason seed runs inputs steps observations covered unobserved file seconds"
     " outgrown replays untaken declined missed_goal missed_action scopes sought",
+    DIAGNOSTICS,
     draws=At("draws", _DRAWS),
     played=At("played", _PLAYED),
     failure=At("failure", _FAILURE),

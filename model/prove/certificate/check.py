@@ -11,7 +11,7 @@ import enum
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.diagnostic import Diagnostic, diagnostics_json
 from model.language import Machine
 from model.lowering.lower import Program, lower, lower_as_released
 from model.parameters.smt.solving import Deadline, OutOfTime
@@ -87,6 +87,7 @@ class CheckedCertificate:
             "solver": self.solver,
             "seconds": round(self.seconds, 3),
             "any_size": None if self.any_size is None else self.any_size.to_json(),
+            "diagnostics": diagnostics_json(self.warnings),
         }
 
 

@@ -170,3 +170,4 @@ class CertificateJson(TypedDict):
     solver: str | None
     seconds: float
     any_size: AnySizeJson | None
+    diagnostics: list[DiagnosticJson]
