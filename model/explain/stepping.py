@@ -5,13 +5,10 @@ from __future__ import annotations
 import enum
 import functools
 import importlib.util
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Details, Fact, Facts, Labelled, Lines, Medium, Only
-from gangproof.output.notebook import Displayed
-from gangproof.output.text import to_text
 from gangproof.runtime.errors import UnmetExpectationError
 from model.explain.blocked import false_guards
 from model.explain.calls import instances_of, read_call
@@ -25,7 +22,7 @@ from model.explain.scenes import illustrated
 from model.language import Machine, PropertyKind
 from model.language.printing.helpers import HelperWording
 from model.language.terms.partial import definedness
-from model.results.display.runs import run_of
+from model.results.display.stepping import RunView, WhyNotView
 from model.results.errors import QueryError
 from model.results.trace import NamedState, Step, Trace, Value, named_state, show
 from model.results.verdict import Outcome, PropertyVerdict
@@ -38,7 +35,7 @@ _MAX_LISTED = 12
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class WhyNot(Displayed):
+class WhyNot:
     """The guards that keep ``call`` from firing. ``failing`` is empty if it is enabled."""
 
     call: str
@@ -66,11 +63,10 @@ class WhyNot(Displayed):
         return tuple((line.depth, line.text) for line in lines)
 
     def __repr__(self) -> str:
-        return to_text(self._document())
+        return WhyNotView(self.headline, self.summary).text()
 
-    def _document(self) -> list[Block]:
-        facts = [Fact(depth + 1, text) for depth, text in self.summary]
-        return [Lines([f"{self.headline} by" if facts else f"{self.headline}.", Facts(facts)])]
+    def _repr_html_(self) -> str:
+        return WhyNotView(self.headline, self.summary).html()
 
 
 class _Interpreter(Semantics):
@@ -89,7 +85,7 @@ class _Interpreter(Semantics):
         return Naming(self, self._base)
 
 
-class Run(Displayed):
+class Run:
     """A run of a machine. Its methods return a new run and leave this one as it is, so a run can branch.
 
     An action is given as ``"allocate", "app1", "node1"`` or as ``"allocate(app1, node1)"``.
@@ -267,17 +263,13 @@ class Run(Displayed):
         return True
 
     def __repr__(self) -> str:
-        return to_text(self._document())
+        return self._view().text()
 
-    def _document(self) -> Iterator[Block]:
-        trace, enabled = self.counterexample, self.enabled()
-        yield Only(Medium.NOTEBOOK, [trace.violation_sentence])
-        yield run_of(trace)
-        first, later = enabled[:_MAX_LISTED], enabled[_MAX_LISTED:]
-        listed = (", ".join(first) or "nothing") + (f" and {len(later)} more" if later else "")
-        violated = Labelled("Violated", ", ".join(self.violated)) if self.violated else ""
-        yield Lines([violated, Labelled("Enabled", listed)])
-        yield Details("The other enabled steps", lambda: [", ".join(later)])
+    def _repr_html_(self) -> str:
+        return self._view().html()
+
+    def _view(self) -> RunView:
+        return RunView(self.counterexample, self.violated, self.enabled())
 
     def _instances(self, action: str, arguments: tuple[object, ...]) -> list[Instance]:
         machine, interpreter = self.machine, self._interpreter

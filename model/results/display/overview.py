@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Details, Labelled, Table
+from gangproof.output.html import to_html
 from gangproof.runtime.english import counted
 from model.language.terms.components import SortDeclaration
 from model.language.terms.types import describe_domain
@@ -16,8 +17,12 @@ if TYPE_CHECKING:
     from model.language.machine.machine import Machine
 
 
-def overview(machine: Machine) -> Iterator[Block]:
-    """Yield the blocks."""
+def as_html(machine: Machine) -> str:
+    """Return what a notebook shows."""
+    return to_html(_document(machine))
+
+
+def _document(machine: Machine) -> Iterator[Block]:
     yield Labelled(machine.name, machine.doc) if machine.doc else machine.name
     yield format_values(machine.parameters)
     yield Table(("sort", "elements"), [(_sort_text(sort), ", ".join(sort.names)) for sort in machine.sorts.values()])
