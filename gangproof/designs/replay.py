@@ -19,14 +19,14 @@ from gangproof.output.document import Block, Heading, Headline
 from gangproof.runtime.arguments import StrPath, fields_of
 from gangproof.runtime.diagnostic import Diagnostic, DiagnosticJson, diagnostics_json
 from gangproof.runtime.errors import UserError
-from model.conform.earlier_releases import earlier_machine, lacks_its_machine, meta_of
-from model.conform.replay import Replayed, replay_itf
+from model.conform.earlier_releases import lacks_its_machine, parameters_of, replay_in_any_release
+from model.conform.replay import Replayed
 from model.explain.evidence import with_violation
 from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
 from model.export.itf import trace_of_itf
 from model.language import Machine
-from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
+from model.language.storage.upgrades import EARLIER, NeedsMigration
 from model.parameters.tuples import is_numeric
 from model.results.display.runs import run_of
 from model.results.doubts import ResultCode
@@ -133,21 +133,18 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
 
 def _replay_at_best_sizes(spec: Spec, built: Machine, sizes: Mapping[str, Any], itf: Mapping[str, Any]) -> Replay:
     if not sizes or not isinstance(spec, Instance):
-        return _replay_in_any_release(built, itf)
+        return _replay(built, itf)
     result = _replay_at(spec, sizes, itf)
     if result is None or result.problem is not None:
         with contextlib.suppress(FileError):  # an earlier release may have stored defaults that have changed since
-            if (plain := _replay_in_any_release(built, itf)).problem is None:
+            if (plain := _replay(built, itf)).problem is None:
                 return plain
-    return _replay_in_any_release(built, itf) if result is None else result
+    return _replay(built, itf) if result is None else result
 
 
 def _stored_changes(built: Machine, itf: object) -> dict[str, Any]:
     """Return the parameters that have another value in the trace."""
-    stored = meta_of(itf).get("parameters")
-    if not isinstance(stored, Mapping):
-        return {}
-    stored = present_parameters(stored, built.parameters)
+    stored = parameters_of(itf, built)
     changes = {}
     for name, own in built.parameters.items():
         if (value := stored.get(name, own)) != own:
@@ -158,7 +155,7 @@ def _stored_changes(built: Machine, itf: object) -> dict[str, Any]:
 def _replay_at(instance: Instance, sizes: Mapping[str, Any], itf: Mapping[str, Any]) -> Replay | None:
     """Replay the trace with these other ``sizes``. Return None if they do not fit."""
     try:
-        result = _replay_in_any_release(instance.given(keywords={**instance.values, **sizes}).machine, itf)
+        result = _replay(instance.given(keywords={**instance.values, **sizes}).machine, itf)
     except UserError:
         return None
     message = f"replayed at the sizes that the trace stores: {format_values(sizes)}"
@@ -166,37 +163,14 @@ def _replay_at(instance: Instance, sizes: Mapping[str, Any], itf: Mapping[str, A
     return replace(result, warnings=(*result.warnings, warning))
 
 
-def _replay_in_any_release(built: Machine, itf: Mapping[str, Any]) -> Replay:
-    try:
-        result = _replay(built, itf)
-    except FileError:
-        if (old := _replay_earlier(built, itf)) is None:
-            raise
-        return old
-    earlier = None if result.problem is None else _replay_earlier(built, itf)
-    return result if earlier is None else earlier
-
-
-def _replay_earlier(built: Machine, itf: Mapping[str, Any]) -> Replay | None:
-    """Return the answer for the spec of an earlier release, if the trace is a run of it."""
-    earlier = earlier_machine(built, itf)
-    if earlier is None:
-        return None
-    old, release = earlier
-    with contextlib.suppress(FileError):
-        if (result := _replay(old, itf)).problem is None:
-            message = earlier_spec_warning("the trace", release, "the trace is not a run of it")
-            warning = Diagnostic.note(ResultCode.EARLIER_RELEASE, message)
-            return replace(result, warnings=(warning,), about=EARLIER)
-    return None
-
-
 def _replay(built: Machine, itf: Mapping[str, Any]) -> Replay:
-    found = replay_itf(built, itf)
+    machine, found, warning = replay_in_any_release(built, itf)
     if found.trace is not None:
         explained = with_violation if found.problem is None else illustrated
-        found = replace(found, trace=explained(built, found.trace))
-    return Replay(**fields_of(found), **header(built), disabled=_disabled(built, itf, found), about=subject_of(built))
+        found = replace(found, trace=explained(machine, found.trace))
+    disabled = _disabled(machine, itf, found)
+    result = Replay(**fields_of(found), **header(machine), disabled=disabled, about=subject_of(machine))
+    return result if warning is None else replace(result, warnings=(warning,), about=EARLIER)
 
 
 def _read(file: Path) -> Any:

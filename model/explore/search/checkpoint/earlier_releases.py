@@ -12,6 +12,8 @@ hands. So the file of a bundled spec, or of a variation of one, also *carries* t
 - Any other file of the same bundled spec and parameters needs ``gangproof migrate`` if it has no stamp. Only the old
   release can tell whether the spec was changed by the user or by an upgrade.
 
+**`upgraded` rewrites its header as this release would have written it,** so that `matching` knows no earlier release.
+
 **After it is read, `adapt_to_this_release` makes up for what it lacks.** It can have valid states, but a header that
 says too little:
 
@@ -36,18 +38,20 @@ from model.explore.packing import PackedProgram, pack
 from model.explore.search.checkpoint.file_format import (
     CheckpointError,
     Header,
-    is_of_first_release,
+    identity,
     read_header,
+    stored_parameters,
 )
-from model.explore.search.checkpoint.matching import INCOMPATIBLE, is_of, is_same_call
+from model.explore.search.checkpoint.matching import INCOMPATIBLE, is_same_call
 from model.explore.search.events import read_logs
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Search
 from model.explore.search.shard import Block, Shard
 from model.language import Machine
-from model.language.storage.carried import earlier_form, is_stamped
+from model.language.storage.carried import earlier_form, is_stamped, was_unpacked_from
+from model.language.storage.digest import accepted_digests
 from model.language.storage.kept_checks import as_in_release_0_8
-from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning
+from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning, present_parameters
 from model.language.terms.listed import listed
 from model.results.doubts import ResultCode
 
@@ -66,7 +70,7 @@ def machine_to_resume(
             header = read_header(path, file)
     except CheckpointError, OSError:
         return machine, ()
-    if is_of(header, machine) or _with_checks_of_0_8(header, machine):
+    if _is_of(header, machine) or _with_checks_of_0_8(header, machine):
         return machine, ()
     try:
         earlier = earlier_form(machine, header.get("carried"))
@@ -76,7 +80,7 @@ def machine_to_resume(
         old, release = earlier
         message = earlier_spec_warning(path, release, "check it without the checkpoint")
         return old, (Diagnostic.note(ResultCode.EARLIER_RELEASE, message),)
-    if not is_stamped(header.get("carried")) and is_same_call(header, machine):
+    if not is_stamped(header.get("carried")) and is_same_call(_with_present_parameters(header, machine), machine):
         raise NeedsMigration(path, "its states are not those of today's spec", arguments)
     return machine, ()
 
@@ -84,19 +88,49 @@ def machine_to_resume(
 def _with_checks_of_0_8(header: Header, machine: Machine) -> Machine | None:
     """Return ``machine`` with the checks that it had in release 0.8.0, if the file is of that and not of today's."""
     earlier = as_in_release_0_8(machine)
-    return earlier if earlier and is_of(header, earlier) and not is_of(header, machine) else None
+    return earlier if earlier and _is_of(header, earlier) and not _is_of(header, machine) else None
 
 
-def stored_program(header: Header, program: PackedProgram) -> PackedProgram:
-    """Return ``program``, or its form with the checks of release 0.8.0 if that has written the file."""
+def _is_of(header: Header, machine: Machine) -> bool:
+    """Return whether ``machine`` is the one that the file carries, or has the file's digest in any release."""
+    return was_unpacked_from(machine, header.get("carried")) or header["machine"] in accepted_digests(machine)
+
+
+def _is_of_first_release(header: Header) -> bool:
+    """Only the headers of the first release lack this field."""
+    return "symmetry" not in header
+
+
+def _with_present_parameters(header: Header, machine: Machine) -> Header:
+    if header["spec"] != machine.name:
+        return header
+    return header | {"parameters": present_parameters(header["parameters"], stored_parameters(machine))}
+
+
+def upgraded(header: Header, program: PackedProgram) -> tuple[Header, PackedProgram]:
+    """Return the header and the program that `mismatch` compares.
+
+    The program is today's, or its form with the checks of release 0.8.0 if that has written the file.
+    """
     earlier = _with_checks_of_0_8(header, program.machine)
-    return program if earlier is None else pack(earlier, symmetry=program.canonical is not None)
+    stored = program if earlier is None else pack(earlier, symmetry=program.canonical is not None)
+    ours = identity(stored)
+    present = _with_present_parameters(header, stored.machine)
+    if _is_of(header, stored.machine):
+        present = present | {"machine": ours["machine"]}
+    if _is_of_first_release(header):
+        # Its "code" is a digest of generated code, so `adapt_to_this_release` checks its states instead.
+        present = present | {"code": ours["code"], "symmetry": ours["symmetry"]}
+    return present, stored
 
 
 def adapt_to_this_release(path: Path, header: Header, search: Search, stored: PackedProgram) -> None:
-    """Check and complete ``search``, which was loaded from ``path``. ``stored`` is the program that wrote the file."""
+    """Check and complete ``search``, which was loaded from ``path``.
+
+    ``header`` is as the file has it, and ``stored`` is the program that wrote the file.
+    """
     has_checks_of_0_8 = stored is not search.program
-    if (has_checks_of_0_8 or is_of_first_release(header)) and not _StateCheck(search).passes():
+    if (has_checks_of_0_8 or _is_of_first_release(header)) and not _StateCheck(search).passes():
         raise CheckpointError(f"{path} {INCOMPATIBLE}")
     if has_checks_of_0_8 or _has_other_instance_numbers(header, stored.machine):
         _find_events_again(search)

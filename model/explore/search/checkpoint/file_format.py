@@ -123,8 +123,3 @@ def sections(search: Search) -> Iterator[Any]:
     for shard in search.shards:
         if shard.count:
             yield shard.states
-
-
-def is_of_first_release(header: Header) -> bool:
-    """Return whether the first release wrote the file. Only its headers lack this field."""
-    return "symmetry" not in header

@@ -7,20 +7,13 @@ setting, and another layout of states.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from model.explore.packing import PackedProgram
-from model.explore.search.checkpoint.file_format import (
-    Header,
-    identity,
-    is_of_first_release,
-    stored_parameters,
-)
+from model.explore.search.checkpoint.file_format import Header, identity, stored_parameters
 from model.explore.search.search import Search
 from model.language import Machine
-from model.language.storage.carried import was_unpacked_from
-from model.language.storage.digest import accepted_digests
-from model.language.storage.upgrades import present_parameters
 
 INCOMPATIBLE: Final = "was written with another --symmetry setting, or by an incompatible version of gangproof"
 
@@ -28,19 +21,15 @@ INCOMPATIBLE: Final = "was written with another --symmetry setting, or by an inc
 def mismatch(header: Header, search: Search, stored: PackedProgram) -> str | None:
     """Return why the file does not match ``search``, as text to follow its name; None if it matches.
 
-    ``stored`` is the result of `stored_program`.
+    ``header`` and ``stored`` are the results of `earlier_releases.upgraded`.
     """
     ours = identity(stored)
     if not is_same_call(header, stored.machine):
         return f"is a checkpoint of {_call_text(header)}, not of {_call_text(ours)}"
-    if not is_of(header, stored.machine):
+    if header["machine"] != ours["machine"]:
         return f"is stale: the spec {ours['spec']} has changed since it was written"
-    if header["shards"] != search.native.shards:
-        return INCOMPATIBLE
-    if is_of_first_release(header):
-        return None  # its "code" is a digest of generated code, so `earlier_releases` checks its states instead
     is_packed_alike = header["code"] == ours["code"] and header["symmetry"] == ours["symmetry"]
-    return None if is_packed_alike else INCOMPATIBLE
+    return None if is_packed_alike and header["shards"] == search.native.shards else INCOMPATIBLE
 
 
 def _call_text(header: Header) -> str:
@@ -52,10 +41,5 @@ def is_same_call(header: Header, machine: Machine) -> bool:
 
     A spec may have gained parameters since. The digest shows whether they make a difference.
     """
-    today = stored_parameters(machine)
-    return header["spec"] == machine.name and present_parameters(header["parameters"], today).items() <= today.items()
-
-
-def is_of(header: Header, machine: Machine) -> bool:
-    """Return whether ``machine`` is the one that the file carries, or has the file's digest."""
-    return was_unpacked_from(machine, header.get("carried")) or header["machine"] in accepted_digests(machine)
+    stored: Mapping[str, object] = header["parameters"]
+    return header["spec"] == machine.name and stored.items() <= stored_parameters(machine).items()

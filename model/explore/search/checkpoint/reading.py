@@ -20,7 +20,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.explore.kernels import context as c
-from model.explore.search.checkpoint.earlier_releases import adapt_to_this_release, stored_program
+from model.explore.search.checkpoint.earlier_releases import adapt_to_this_release, upgraded
 from model.explore.search.checkpoint.file_format import (
     CHECKSUM_BYTES,
     PIECE_BYTES,
@@ -45,8 +45,8 @@ def read(path: Path, search: Search) -> None:
     try:
         with path.open("rb") as file:
             header = read_header(path, file)
-            stored = stored_program(header, search.program)  # today's, unless release 0.8.0 had another form of it
-            difference = mismatch(header, search, stored)
+            present_header, stored = upgraded(header, search.program)
+            difference = mismatch(present_header, search, stored)
             if difference is not None:
                 raise CheckpointError(f"{path} {difference}")
             _Loader(path, file, header, search, event_count=len(stored.events)).load()

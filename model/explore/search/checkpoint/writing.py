@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from gangproof.runtime.errors import explain_platform
-from model.explore.search.checkpoint.earlier_releases import stored_program
+from model.explore.search.checkpoint.earlier_releases import upgraded
 from model.explore.search.checkpoint.file_format import (
     CHECKSUM_BYTES,
     MAGIC,
@@ -124,8 +124,8 @@ def _check_replaced(path: Path, file: BinaryIO, search: Search | None) -> None:
         return
     file.seek(0)
     try:
-        header = read_header(path, file)
-        difference = mismatch(header, search, stored_program(header, search.program))
+        header, stored = upgraded(read_header(path, file), search.program)
+        difference = mismatch(header, search, stored)
     except CheckpointError as error:
         raise CheckpointError(f"{error}; {kept}") from None
     if difference is not None:
