@@ -14,7 +14,7 @@ from gangproof.runtime.signatures import signature_of
 from model.explore.search.limits import FIRST_VIOLATION
 from model.language import SpecError
 from model.language.terms.components import DEFAULT_SCOPE, Scope
-from model.parameters.building import Failure
+from model.parameters.building import BuildFailure
 from model.results.doubts import ResultCode
 from model.results.verdict import Outcome, ScopeVerdict, Verdict
 from specs._support.loading import SpecLoadError
@@ -46,14 +46,14 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
             scoped = instance.given(assignments)
             _ = scoped.machine  # an invalid scope is reported before any search
         except (SpecError, SpecLoadError) as error:
-            if (instance.assignments and not are_required) or _is_excluded(scope, instance, Failure(error)):
+            if (instance.assignments and not are_required) or _is_excluded(scope, instance, BuildFailure(error)):
                 continue
             raise SpecLoadError(f"in the scope {scope.name} ({' '.join(assignments)}): {error}") from None
         found.append((scope, scoped))
     return found
 
 
-def _is_excluded(scope: Scope, instance: Instance, failure: Failure) -> bool:
+def _is_excluded(scope: Scope, instance: Instance, failure: BuildFailure) -> bool:
     """Whether ``scope`` is inherited, and fails only because of the types or the defaults of the variation."""
     base = base_of(instance.machine)
     if base is None or scope not in base.scopes:

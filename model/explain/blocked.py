@@ -8,8 +8,8 @@
           not may_take: in_leaf(leaf1) = 1 <= 1 = deserved[leaf1]
 
 Of each action, only the call that comes closest to firing is told. That is one for an element that makes the run a
-violation, since another may be allowed to wait. Among those it is one whose turn it is, so that only an amount or a
-rank stops it. A call is *out of turn* if a guard such as ``phase[a] == ACCEPTED`` is false. A guard such as
+violation, since another may be allowed to wait. Among those it is one whose preconditions hold, so that only an amount
+or a rank stops it. A *precondition* is a guard such as ``phase[a] == ACCEPTED``. A guard such as
 ``used() + size[a] <= quota`` is a *decision* instead, and so is a condition that a variation has added.
 """
 
@@ -47,7 +47,7 @@ class Distance(NamedTuple):
     """How far a call is from firing. Less is closer."""
 
     is_about_others: bool
-    is_out_of_turn: bool
+    lacks_precondition: bool
     is_inherited: bool
     """Whether no condition of a variation stops it."""
     obstacles: int
@@ -58,7 +58,7 @@ class Distance(NamedTuple):
     @property
     def kind(self) -> tuple[bool, bool]:
         """Calls of one kind are told together."""
-        return self.is_about_others, self.is_out_of_turn
+        return self.is_about_others, self.lacks_precondition
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -127,7 +127,7 @@ def stopped(
 ) -> Blocked:
     """Return what stops a disabled call. If some false ``guards`` are given, only those count."""
     action, env = instance.action, instance.environment()
-    turns: list[tuple[Guard, Fact]] = []
+    preconditions: list[tuple[Guard, Fact]] = []
     decisions: list[tuple[Guard, Fact]] = []
     for guard in guards or false_guards(instance, reasoner):
         found = leaves(reasoner.facts(guard.condition, env), guard.name)
@@ -136,15 +136,15 @@ def stopped(
             decisions += [(guard, fact) for fact in facts]
         else:
             facts = [fact for fact in found if not (fact.is_constant or fact.is_spare)]
-            whole = Fact(Kind.TURN, guard.condition, env, False, reasoner, label=guard.name)
-            turns += [(guard, fact) for fact in facts or found[:1] or [whole]]
-    told = sorted(turns or decisions, key=lambda pair: not pair[1].is_edit_of(action))
+            whole = Fact(Kind.PRECONDITION, guard.condition, env, False, reasoner, label=guard.name)
+            preconditions += [(guard, fact) for fact in facts or found[:1] or [whole]]
+    told = sorted(preconditions or decisions, key=lambda pair: not pair[1].is_edit_of(action))
     first_guard, first = told[0]
     distance = Distance(
         is_about_others=is_about_others,
-        is_out_of_turn=bool(turns),
-        is_inherited=bool(turns) or not first.is_edit_of(action),
-        obstacles=len(turns) + len(decisions),
+        lacks_precondition=bool(preconditions),
+        is_inherited=bool(preconditions) or not first.is_edit_of(action),
+        obstacles=len(preconditions) + len(decisions),
         minus_met=-sum(reasoner.value(part, env) for guard in action.guards for part in operands(guard.condition, "&")),
         gap=gap(first),
     )
@@ -166,7 +166,7 @@ def awaited_calls(instance: Instance, reasoner: Reasoner) -> list[Blocked]:
     blamed = {element for fact in demands for element in fact.elements} or set(arguments_of(instance))
     calls = blocked(demanded_calls(demands, reasoner.semantics), [reasoner], blamed)
     # Many steps wait until a phase has no work left. That is no news, unless a limit has held the work back.
-    return [call for call in calls if is_timeout(action) or not call.distance.is_out_of_turn]
+    return [call for call in calls if is_timeout(action) or not call.distance.lacks_precondition]
 
 
 def blocked_lines(
@@ -174,13 +174,13 @@ def blocked_lines(
 ) -> Iterator[Reason]:
     """Yield "``opening`` call is blocked ``when`` by", and the obstacles, to each of which ``history`` adds words.
 
-    If an amount stops the first of the ``calls``, those whose turn it is not would only distract.
+    If an amount stops the first of the ``calls``, those that lack a precondition would only distract.
     """
     for call in [call for call in calls if call.distance.kind == calls[0].distance.kind][:_MAX_CALLS]:
         mark = call.reasoner.naming.edits.mark(call.instance.action)
         heading = f"{opening}{marked(call.reasoner.semantics.call(call.instance), mark)} is blocked{when} by"
         lines = obstacle_lines(call, history)
-        if call.distance.is_out_of_turn and not any(line.depth for line in lines):
+        if call.distance.lacks_precondition and not any(line.depth for line in lines):
             yield Reason(0, f"{heading} {'; '.join(line.text for line in lines)}")
         else:
             yield from section(heading, lines)

@@ -1,4 +1,4 @@
-"""Tells the comparisons that are *decisions* of a design from those that only say whose turn it is.
+"""Tells the comparisons that are *decisions* of a design from those that are only preconditions.
 
 An explanation puts decisions first, because the steps of a run show the rest already:
 

@@ -47,17 +47,17 @@ class Part:
 
 def parts_of(start: Reasoner, instance: Instance) -> list[Part]:
     """Return the parts of a step from the state of ``start``, in order."""
-    return _Step(start, instance, tells_guards=True).run()
+    return _StepExplainer(start, instance, tells_guards=True).run()
 
 
 def omissions_of(start: Reasoner, instance: Instance, until: Stage | None = None) -> list[Part]:
     """Like `parts_of`, but without the guards: for a call that would do nothing, or is blocked in stage ``until``."""
     stages = instance.action.later_stages
     unreached = stages[stages.index(until) :] if until in stages else ()
-    return _Step(start, instance, tells_guards=False).run(unreached)
+    return _StepExplainer(start, instance, tells_guards=False).run(unreached)
 
 
-class _Step:
+class _StepExplainer:
     def __init__(self, start: Reasoner, instance: Instance, *, tells_guards: bool) -> None:
         self._semantics, self._naming, self._start = start.semantics, start.naming, start.state
         self._instance, self._tells_guards = instance, tells_guards
@@ -77,9 +77,9 @@ class _Step:
                 continue
             is_in_loop = current.stage is not None and bool(current.stage.symbols)  # then its title says when it is
             reasoner = self._reasoner(before, start=None if is_in_loop else self._start)
-            if (turn := self._turn(current, env | current.turn, reasoner)) is None:
+            if (entered := self._enter_pass(current, env | current.loop_values, reasoner)) is None:
                 continue
-            title, inner = turn
+            title, inner = entered
             if title != self._parts[-1].title:
                 self._parts.append(Part(title, before, before, order=self._orders.get(title)))
             self._parts[-1].after = after
@@ -99,7 +99,7 @@ class _Step:
         guards = (guard for guard in self._instance.action.guards if bool(stage_of(guard.condition)) == follow_writes)
         return [fact for guard in guards for fact in self._decisions(reasoner, guard.condition, env, guard.name)]
 
-    def _turn(self, current: Pass, env: Environment, reasoner: Reasoner) -> tuple[str, Environment] | None:
+    def _enter_pass(self, current: Pass, env: Environment, reasoner: Reasoner) -> tuple[str, Environment] | None:
         """Return the title of a pass, and ``env`` with its elements. None if a loop has no element for it."""
         if current.stage is None or not current.stage.symbols:
             return "", env
@@ -133,7 +133,7 @@ class _Step:
         """Return whether it is new. A block is listed in each stage that it spans, but is read only in the first."""
         first = next(other for other in self._instance.action.blocks if other.at == block.at)
         depth = len(first.stage.symbols) if first.stage else 0
-        key = block.at, tuple(itertools.islice(current.turn.items(), depth))
+        key = block.at, tuple(itertools.islice(current.loop_values.items(), depth))
         is_new = key not in self._read_blocks
         self._read_blocks.add(key)
         return is_new

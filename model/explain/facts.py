@@ -43,7 +43,7 @@ class Kind(enum.Enum):
     """It compares numbers or shares, as ``used(n) < capacity[n]``."""
     ORDER = enum.auto()
     """It ranks an element against a rival, as ``is_argmin`` does."""
-    TURN = enum.auto()
+    PRECONDITION = enum.auto()
     """Any other test, as ``phase[j] == PENDING``."""
     ENABLED = enum.auto()
     """It is ``enabled`` or ``any_enabled``."""
@@ -238,7 +238,7 @@ def _shares_in_words(fact: Fact, expr: ShareComparison) -> str:
 def _comparison_in_words(fact: Fact, expr: Op) -> str:
     left, right = fact.reasoner.naming.operands(expr, fact.env)
     left_value, right_value = (fact.reasoner.orders.value_text(side, fact.env) for side in expr.args)
-    if right == left_value == right_value == "0" and fact.kind is Kind.TURN:
+    if right == left_value == right_value == "0" and fact.kind is Kind.PRECONDITION:
         return f"{left} = 0"
     is_literal = right == right_value
     if is_literal and fact.relation == "==":

@@ -8,8 +8,8 @@ condition, follows only the operands that have the deciding value, and returns w
 
 This one walk explains a violated property, a blocked guard and the conditions inside a step. It tells two kinds of
 facts apart. A comparison of amounts or of ranks is a *decision* of the design (`Kind.AMOUNT`, `Kind.ORDER`). Any other
-test, such as ``phase[j] == PENDING`` or ``asks[a] > 0``, only says whose *turn* it is (`Kind.TURN`), and the steps of a
-run show that already.
+test, such as ``phase[j] == PENDING`` or ``asks[a] > 0``, is only a *precondition* (`Kind.PRECONDITION`), and the
+steps of a run show that already.
 
 `Semantics` evaluates expressions, with each value encoded as an integer. An `Environment`, ``env``, has the values of
 the bound symbols, such as ``a``. `Naming` knows what the author has called an expression.
@@ -97,8 +97,8 @@ class Reasoner:
         self._visits += 1
         if isinstance(expr, Const):
             return []
-        # It counts as a test of whose turn it is, until we find that it is something else.
-        fact = Fact(kind=Kind.TURN, expr=expr, env=env, holds=bool(self.value(expr, env)), reasoner=self)
+        # It counts as a precondition, until we find that it is something else.
+        fact = Fact(kind=Kind.PRECONDITION, expr=expr, env=env, holds=bool(self.value(expr, env)), reasoner=self)
         if expr.stands_for is not None:  # it is the result of ``enabled`` or ``any_enabled``
             return [replace(fact, kind=Kind.ENABLED)]
         if self._visits > _MAX_VISITS or self._is_encoded(expr, env):
@@ -194,9 +194,9 @@ class Reasoner:
             return next(deciding, [])
         groups = list(itertools.takewhile(lambda _: self._visits <= _MAX_VISITS, deciding))
         if is_one_enough and not is_quantifier:  # a false ``&``
-            # While it is not something's turn, it does not matter that it would not fit either.
-            out_of_turn = [group for group in groups if not any(leaf.is_decision for leaf in leaves(group))]
-            return _joined(out_of_turn) if out_of_turn else _first_and_spares(groups)
+            # While a precondition is false, it does not matter that an amount would not fit either.
+            preconditions = [group for group in groups if not any(leaf.is_decision for leaf in leaves(group))]
+            return _joined(preconditions) if preconditions else _first_and_spares(groups)
         if is_or and whole.holds:  # a true ``any_``
             return _first_and_spares(groups)
         return _joined(groups)

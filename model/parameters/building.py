@@ -19,7 +19,7 @@ nearly everything."""
 
 
 @dataclass(frozen=True, slots=True)
-class Failure:
+class BuildFailure:
     """The spec's function has raised ``error``. Unless that is a crash or a refusal, the spec rejects the set."""
 
     error: Exception
@@ -40,7 +40,7 @@ class Failure:
         return isinstance(self.cause, SpecError)
 
 
-def machine_at(build: Build, point: Point, budget: WorkBudget) -> Machine | Failure:
+def machine_at(build: Build, point: Point, budget: WorkBudget) -> Machine | BuildFailure:
     """Build the spec at ``point``, and add the work to ``budget``. No limit of that is checked."""
     budget.spent += COST_TO_CALL
     try:
@@ -48,6 +48,6 @@ def machine_at(build: Build, point: Point, budget: WorkBudget) -> Machine | Fail
     except OutOfTime, AssumptionError:
         raise
     except Exception as error:  # noqa: BLE001 - the user's function may raise anything
-        return Failure(error)
+        return BuildFailure(error)
     budget.spent += cost_to_build(machine)
     return machine

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from model.language import Machine
 from model.parameters.budget import WorkBudget
-from model.parameters.building import Failure, machine_at
+from model.parameters.building import BuildFailure, machine_at
 from model.parameters.declarations import Declarations, declarations_at, is_tested_early
 from model.parameters.points import Build, Point
 
@@ -58,7 +58,7 @@ class Trials:
         """The machine at ``values``. A trial passes tuples for numbers, so any error is a refusal."""
         self._budget.deadline.check()
         machine = machine_at(self._build, values, self._budget)
-        if isinstance(machine, Failure):
+        if isinstance(machine, BuildFailure):
             raise ValueError("rejected") from machine.error
         return machine
 

@@ -42,7 +42,7 @@ def assumptions(proved: Collection[str]) -> tuple[str, ...]:
     return tuple(name for name in NO_FAULT if name not in proved)
 
 
-class Subject(Protocol):
+class ProofSubject(Protocol):
     """What a proof for any size is about. The certificate is made from it."""
 
     @property
@@ -142,7 +142,7 @@ class Proof:
     """The sizes and values that the proofs cover. It is None for a proof about one machine."""
     why_fixed: Mapping[str, str] = field(default_factory=dict, repr=False)
     """For any value, why each of these numeric parameters could not be left open."""
-    subject: Subject | None = field(default=None, repr=False, compare=False)
+    subject: ProofSubject | None = field(default=None, repr=False, compare=False)
     certificate: CertificateStatus | None = field(default=None, repr=False)
     """What became of the certificate, if one was asked for."""
 

@@ -152,7 +152,7 @@ class Semantics:
     def passes_of(self, instance: Instance, state: State) -> Iterator[tuple[Pass, State, State]]:
         """Each pass of a step, with the states before and after it, which also have local cells. A fault ends them."""
         for current in passes(self.machine, instance.action.updates):
-            after = self._write(current.updates, instance._environment | current.turn, state, {})
+            after = self._write(current.updates, instance._environment | current.loop_values, state, {})
             if isinstance(after, Fault):
                 return
             yield current, state, after

@@ -13,7 +13,7 @@ from specs._support.parameters import check_each, check_size
 from specs.kubernetes.current import current
 from specs.kubernetes.design import design
 from specs.kubernetes.faults import failed_bindings, late_losses
-from specs.kubernetes.parameters import Cycle, Edition, Scope, Scoring, requests_of, scope
+from specs.kubernetes.parameters import CheckedParameters, Cycle, Edition, Scoring, check_parameters, requests_of
 from specs.kubernetes.picture import picture, picture_of_unequal_pods
 from specs.kubernetes.settings import pod_by_pod, with_memory
 from specs.kubernetes.unequal_pods import Pods, declare_unequal_pods
@@ -47,7 +47,7 @@ def kubernetes(
     ``requests``: the units that each pod of a group takes, on the node that ``scoring`` prefers, or 0 for identical
     pods on any node. Raises ValueError for invalid sizes.
     """
-    checked = scope(
+    checked = check_parameters(
         groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, needs
     )
     if requests:
@@ -100,7 +100,7 @@ def _with_faults(m: Machine, failures: int, late: bool, has_permit: bool) -> Mac
     return current(m, "waiting" if late else "waiting_at_permit") if has_permit else m
 
 
-def _unequal_pods(checked: Scope, requests: int | tuple[int, ...], scoring: Scoring) -> Machine:
+def _unequal_pods(checked: CheckedParameters, requests: int | tuple[int, ...], scoring: Scoring) -> Machine:
     m = Machine("kubernetes", doc="Kubernetes PodGroup scheduling, mid 2026")
     m.attach(pods := Pods(m, checked, requests_of(checked, requests), scoring))
     m.picture(partial(picture_of_unequal_pods, checked))

@@ -38,7 +38,7 @@ class Scoring(enum.Enum):
 
 
 @dataclass(frozen=True)
-class Scope:
+class CheckedParameters:
     """Validated parameters."""
 
     groups: int
@@ -90,7 +90,7 @@ class Scope:
         return self.min_count if self.edition is Edition.CURRENT else 1
 
 
-def scope(
+def check_parameters(
     groups: int,
     pods: int,
     min_count: int,
@@ -104,7 +104,7 @@ def scope(
     edition: Edition,
     memory: int,
     needs: int | tuple[int, ...],
-) -> Scope:
+) -> CheckedParameters:
     """Return the scope, or raise ValueError for an invalid parameter."""
     for name, value in (("groups", groups), ("pods", pods), ("nodes", nodes), ("capacity", capacity)):
         check_size(name, value, most=MOST)
@@ -114,7 +114,7 @@ def scope(
     check_size("memory", memory, least=0, most=MOST)
     each = (needs,) * groups if isinstance(needs, int) else tuple(needs)
     check_each("needs", each, groups, "group", most=memory or 1)
-    found = Scope(
+    found = CheckedParameters(
         groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, each
     )
     if min_count > found.room:
@@ -123,7 +123,7 @@ def scope(
     return found
 
 
-def requests_of(scope: Scope, requests: int | tuple[int, ...]) -> tuple[int, ...]:
+def requests_of(scope: CheckedParameters, requests: int | tuple[int, ...]) -> tuple[int, ...]:
     """Return the request of each pod. Raise ValueError for a parameter that unequal pods do not support."""
     each = (requests,) * scope.pods if isinstance(requests, int) else tuple(requests)
     check_each("requests", each, scope.pods, "pod", most=scope.capacity)

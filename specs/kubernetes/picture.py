@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from typing import Any, Final
 
 from model.scene import Scene
-from specs.kubernetes.parameters import Cycle, Scope
+from specs.kubernetes.parameters import CheckedParameters, Cycle
 
 _PLACES: Final = {
     "ACTIVE": "queued",
@@ -16,7 +16,7 @@ _PLACES: Final = {
 }
 
 
-def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
+def picture(scope: CheckedParameters | SimpleNamespace, s: Any, cluster: Scene) -> None:
     """Assumed pods and the cycle's proposals are tentative. Proposals that count on an eviction take no room yet."""
     is_simulated = any(s.candidate.values())
     tentative = {at: count + (0 if is_simulated else s.proposed[at]) for at, count in s.assumed.items()}
@@ -48,7 +48,7 @@ def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
         cluster.note(f"Priority: {' < '.join(s.PodGroup)}")
 
 
-def picture_of_unequal_pods(scope: Scope, s: Any, cluster: Scene) -> None:
+def picture_of_unequal_pods(scope: CheckedParameters, s: Any, cluster: Scene) -> None:
     """Each pod is as wide as its request."""
     for n in s.Node:
         cluster.node(n, scope.capacity)

@@ -28,7 +28,7 @@ from model.language import (
     when,
 )
 from specs.kubernetes.design import Node, PodGroup
-from specs.kubernetes.parameters import Scope, Scoring
+from specs.kubernetes.parameters import CheckedParameters, Scoring
 
 
 class Pod(Sort):
@@ -42,7 +42,7 @@ class Pods:
     ``bound``.
     """
 
-    def __init__(self, m: Machine, scope: Scope, requests: Sequence[int], scoring: Scoring) -> None:
+    def __init__(self, m: Machine, scope: CheckedParameters, requests: Sequence[int], scoring: Scoring) -> None:
         self.scope, self.requests, self.scoring = scope, requests, scoring
         m.sort(PodGroup, scope.groups, symmetric=True)
         m.sort(Pod, scope.pods, ordered=True)

@@ -11,7 +11,7 @@ from specs.ray.crashes import crashing_autoscaler, restarts
 from specs.ray.current import current, current_timeouts
 from specs.ray.design import design
 from specs.ray.groups import two_groups
-from specs.ray.parameters import CALM, Edition, Scope, Timers
+from specs.ray.parameters import CALM, CheckedParameters, Edition, Timers
 from specs.ray.picture import picture
 from specs.ray.snapshots import snapshots
 from specs.ray.timeouts import late_launches, timeouts
@@ -58,7 +58,7 @@ def ray(
     ``autoscaler_crashes``: how often the autoscaler itself may crash. Only KubeRay restarts it.
     ``repaired`` applies the fixes that the findings suggest. Raises ValueError for invalid sizes.
     """
-    scope = Scope(
+    scope = CheckedParameters(
         edition=edition,
         instances=instances,
         min_workers=min_workers,
@@ -125,10 +125,10 @@ def with_variations(
     # With one worker group no variation reads a size from the scope, so the smallest stand in for the document's.
     switches |= dict.fromkeys(("types", "instances", "max_workers", "jobs", "max_concurrent_launches"), 1)
     switches |= dict.fromkeys(("min_workers", "upscaling_speed", "request_resources", "max_nodes"), 0)
-    return _varied(document, Scope(**switches))
+    return _varied(document, CheckedParameters(**switches))
 
 
-def _varied(document: Machine, scope: Scope) -> Machine:
+def _varied(document: Machine, scope: CheckedParameters) -> Machine:
     m = _with_faults(_autoscaler(document, scope), scope)
     if scope.repaired:
         m = repairs.leaving_workers_do_not_count(m)
@@ -148,7 +148,7 @@ def _adapt_scopes(m: Machine) -> None:
         m.scope(scope.name, scope.doc, **parameters)
 
 
-def _autoscaler(m: Machine, scope: Scope) -> Machine:
+def _autoscaler(m: Machine, scope: CheckedParameters) -> Machine:
     """Return the release, with its timers and worker groups."""
     if scope.current:
         m = current(m)
@@ -161,7 +161,7 @@ def _autoscaler(m: Machine, scope: Scope) -> Machine:
     return m
 
 
-def _with_faults(m: Machine, scope: Scope) -> Machine:
+def _with_faults(m: Machine, scope: CheckedParameters) -> Machine:
     # Restarts come before late launches, which extend them. Snapshots copy the range that late launches widen.
     variations = (
         (scope.vanish, faults.vanishing_instances),

@@ -37,7 +37,7 @@ class Timers(enum.Enum):
 
 
 @dataclass(frozen=True)
-class Scope:
+class CheckedParameters:
     """Validated parameters, described in `specs.ray.machine.ray`."""
 
     edition: Edition

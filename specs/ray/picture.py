@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from model.scene import Scene
 from specs.ray.life_cycle import HAS_CLOUD_INSTANCE
-from specs.ray.parameters import Scope
+from specs.ray.parameters import CheckedParameters
 
 _STAGES: Final = {
     # How each status counts in the bar of the workers, and what it means.
@@ -29,7 +29,7 @@ _STAGES: Final = {
 }
 
 
-def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
+def picture(scope: CheckedParameters | SimpleNamespace, s: Any, cluster: Scene) -> None:
     """An instance has room for one job while the cloud lists it. A worker group is drawn like a gang.
 
     The picture says only what the state shows. How it came about differs between runs and between variations.

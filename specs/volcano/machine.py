@@ -9,7 +9,7 @@ from specs._support.bundling import bundled
 from specs._support.editions import by_edition
 from specs.volcano import current, examples, faults, reductions, repairs
 from specs.volcano.design import design
-from specs.volcano.parameters import Edition, Events, Layout, Scope, Sizes, check_events, scope
+from specs.volcano.parameters import CheckedParameters, Edition, Events, Layout, Sizes, check_events, check_parameters
 from specs.volcano.picture import picture
 from specs.volcano.shipped import shipped
 
@@ -55,7 +55,7 @@ def volcano(
         memory,
         memory_capacity,
     )
-    checked = scope(layout, edition, sizes)
+    checked = check_parameters(layout, edition, sizes)
     events = Events(quota_changes, drains, scale_ups, bind_failures, slow_ends)
     check_events(events, layout, edition, memory_capacity, preempt)
 
@@ -119,7 +119,7 @@ def _in_edition(m: Machine, edition: Edition, events: Events, repaired: bool) ->
     return m
 
 
-def _design(checked: Scope, quota_changes: int) -> Machine:
+def _design(checked: CheckedParameters, quota_changes: int) -> Machine:
     return design(
         queues=len(checked.queue_weights),
         namespaces=len(checked.namespace_weights),

@@ -75,7 +75,7 @@ STATIC = {
 
 
 @dataclass(frozen=True)
-class Scope:
+class CheckedParameters:
     """Validated parameters. ``sizes``: the tasks of each job by queue and namespace, or 0 for no job."""
 
     capacity: int
@@ -121,7 +121,7 @@ class Sizes:
     memory_capacity: int = 0
 
 
-def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
+def check_parameters(layout: Layout, edition: Edition, sizes: Sizes) -> CheckedParameters:
     """Return the scope, or raise ValueError for an invalid parameter."""
     if layout is not Layout.GRID:
         s = STATIC[layout]
@@ -129,7 +129,7 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
         most = max(len(n) for q in s.jobs for n in q)
         padded = tuple(tuple(n + (0,) * (most - len(n)) for n in q) for q in s.jobs)
         least = None if s.whole else 1
-        return Scope(
+        return CheckedParameters(
             s.capacity,
             s.queue_weights,
             s.namespace_weights,
@@ -156,7 +156,7 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
     if edition is Edition.CURRENT and set(weights) != {1}:
         raise ValueError(f"namespace_weight must be 1 with edition=current, which has no such weights; found {weights}")
     remaining = iter(tasks)
-    return Scope(
+    return CheckedParameters(
         g.capacity,
         _each("queue_weight", g.queue_weight, g.queues, "queue"),
         weights,

@@ -7,10 +7,10 @@ from types import SimpleNamespace
 from typing import Any
 
 from model.scene import Scene
-from specs.volcano.parameters import Scope
+from specs.volcano.parameters import CheckedParameters
 
 
-def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
+def picture(scope: CheckedParameters | SimpleNamespace, s: Any, cluster: Scene) -> None:
     """The spec pools all nodes. Some of its variables exist only with the events that need them."""
     piped, more_pods, more_needed = (getattr(s, name, Counter()) for name in ("piped", "pods", "policy"))
     memory = sum((s.bound[job] + s.tentative[job]) * s.memory[job[1]] for job in s.size)

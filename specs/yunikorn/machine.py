@@ -15,7 +15,7 @@ from specs.yunikorn import variations
 from specs.yunikorn.current.machine import yunikorn_current
 from specs.yunikorn.current.parameters import Recovery, Style
 from specs.yunikorn.design import Policy, design
-from specs.yunikorn.parameters import Edition, Gate, Queues, Timers, scope
+from specs.yunikorn.parameters import Edition, Gate, Queues, Timers, check_parameters
 from specs.yunikorn.picture import picture
 
 
@@ -91,7 +91,7 @@ def yunikorn_design(
     queues reject gangs, and a gang starts to reserve only when all of it fits. With ``strict_order``, a gang that waits
     for quota blocks those behind it. Raises ValueError for invalid sizes.
     """
-    checked = scope(apps, size, nodes, capacity, quota, leaf_quota, queues)
+    checked = check_parameters(apps, size, nodes, capacity, quota, leaf_quota, queues)
     document = design(apps, size, nodes, capacity, quota, policy)
     m = with_variations(document, quota, Edition.DESIGN, reject_fair, gate, queues, leaf_quota, timers, strict_order)
     full = Variation(m)

@@ -54,7 +54,7 @@ class Gate(enum.Enum):
 
 
 @dataclass(frozen=True)
-class Scope:
+class CheckedParameters:
     """Checked sizes. ``sizes``, ``queue_of`` and ``leaf_quotas`` have an entry per application, ``capacities`` one per
     node.
 
@@ -95,7 +95,7 @@ class Scope:
         return sum(self.capacities) - max(self.capacities) < min(self.quota, sum(self.accepted_sizes))
 
 
-def scope(
+def check_parameters(
     apps: int,
     size: int | Sequence[int],
     nodes: int,
@@ -103,7 +103,7 @@ def scope(
     quota: int,
     leaf_quota: int,
     queues: Queues,
-) -> Scope:
+) -> CheckedParameters:
     """Return the scope, or raise ValueError for an invalid parameter."""
     check_size("apps", apps, most=MAX_APPS)
     check_size("nodes", nodes, most=MAX_NODES)
@@ -116,7 +116,7 @@ def scope(
         raise ValueError(
             f"leaf_quota requires queues=two_leaves; with one leaf, quota is the leaf's; found {leaf_quota}"
         )
-    return Scope(
+    return CheckedParameters(
         by_size(lambda: _each("size", size, apps, "application")),
         by_size(lambda: _each("capacity", capacity, nodes, "node")),
         quota,

@@ -6,10 +6,10 @@ from types import SimpleNamespace
 from typing import Any
 
 from model.scene import Scene
-from specs.yunikorn.parameters import Scope
+from specs.yunikorn.parameters import CheckedParameters
 
 
-def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
+def picture(scope: CheckedParameters | SimpleNamespace, s: Any, cluster: Scene) -> None:
     """A placeholder that is being replaced stays a placeholder until the shim confirms."""
     for n in s.Node:
         cluster.node(n, s.capacity[n])

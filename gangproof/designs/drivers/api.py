@@ -17,7 +17,7 @@ from gangproof.designs.drivers.reference.scopes import scopes_of
 from gangproof.designs.drivers.result import FuzzedDriver
 from gangproof.designs.drivers.sets import Sets
 from gangproof.designs.drivers.shares import Shares, default_inputs, shares_for_a_flaw, shares_of
-from gangproof.designs.drivers.subject import Subject
+from gangproof.designs.drivers.subject import DriverUnderTest
 from gangproof.designs.specs import (
     Instance,
     Spec,
@@ -112,7 +112,7 @@ def fuzz_driver(
         check_playable(built, stored)
         if stored.violated in ignored:
             raise UsageError(f"`ignore` has {stored.violated}, which is the property of the counterexample")
-    subject = Subject(
+    subject = DriverUnderTest(
         driver, built, options=options or {}, ignored=ignored, seed=seed, deadline=deadline, progress=progress
     )
     with closing(subject), quietly(sys.stderr if isinstance(stored, SavedRun) else None):
@@ -143,7 +143,7 @@ def _leaves_numbers_open(spec: Spec) -> bool:
 class _Test:
     """Builds the result. ``chosen`` is the spec with the parameters that the user has given."""
 
-    def __init__(self, subject: Subject, chosen: Machine) -> None:
+    def __init__(self, subject: DriverUnderTest, chosen: Machine) -> None:
         self._subject = subject
         self._chosen = chosen
         built = subject.machine

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from gangproof.designs.drivers.sets import Sets
-from gangproof.designs.drivers.subject import Subject
+from gangproof.designs.drivers.subject import DriverUnderTest
 from gangproof.designs.specs import Instance
 from gangproof.runtime.errors import FileError
 from model.conform.candidates import BudgetSpent
@@ -35,7 +35,7 @@ _MISINFORMED_INPUTS: Final = 1000
 class Awareness:
     """``first`` is the search that has passed at the first set."""
 
-    def __init__(self, subject: Subject, first: DriverSearch, sets: Sets) -> None:
+    def __init__(self, subject: DriverUnderTest, first: DriverSearch, sets: Sets) -> None:
         self._subject = subject
         self._first = first
         self._sets = sets
@@ -140,7 +140,7 @@ class Awareness:
         return True
 
 
-def check_receives(subject: Subject, instance: Instance) -> None:
+def check_receives(subject: DriverUnderTest, instance: Instance) -> None:
     """Raise FileError if a run to replay has changed a number of ``instance`` that the driver has in its code."""
     stored = changed(subject.machine.parameters, instance.machine.parameters)
     numbers = {name: value for name, value in stored.items() if isinstance(value, list) or is_numeric(value)}

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator
 from typing import Final, NamedTuple
 
 from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_in
-from gangproof.designs.drivers.subject import Subject
+from gangproof.designs.drivers.subject import DriverUnderTest
 from model.conform.candidates import BudgetSpent
 from model.driving.protocol import Call, Misfit
 from model.driving.runs import DriverRun
@@ -35,7 +35,7 @@ class Failing(NamedTuple):
 class Simplifier:
     """``best`` is the simplest so far."""
 
-    def __init__(self, subject: Subject, sets: Sets, space: Space, failing: Failing) -> None:
+    def __init__(self, subject: DriverUnderTest, sets: Sets, space: Space, failing: Failing) -> None:
         self.best = failing
         self._subject = subject
         self._sets = sets

@@ -24,7 +24,7 @@ class TimeIsUp(BudgetSpent):
     """The time limit ends the whole test, as do late replies. Another budget only ends the search at one set."""
 
 
-class Subject:
+class DriverUnderTest:
     """``machine`` is the spec at the first set. ``ignored`` are the properties that the user leaves out."""
 
     _first_reply: Reply

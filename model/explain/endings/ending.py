@@ -147,7 +147,7 @@ class Narrator:
 
 def _tested_cell(fact: Fact) -> Read | None:
     """Return the cell of a fact such as ``runs[job1]`` or ``phase[job1] == NEW``, if it is about a state of the run."""
-    is_plain_test = fact.kind is Kind.TURN
+    is_plain_test = fact.kind is Kind.PRECONDITION
     is_after_or_within_a_step = fact.reasoner.is_later or fact.reasoner.start is not None
     if not is_plain_test or is_after_or_within_a_step:
         return None

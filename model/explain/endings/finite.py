@@ -122,8 +122,8 @@ def lost_goal(narrator: Narrator, claim: Property) -> Ending:
         reason = Reason(0, "each part of it can still become true, but not all at once")
         evidence = replace(evidence, reasons=(reason,))
 
-    # A call that is *out of turn*, as when its job is in another phase, is blocked for no reason worth telling.
+    # A call that lacks a precondition, such as the phase of its job, is blocked for no reason worth telling.
     calls = narrator.blocked_calls(run.semantics.instances, run.last, blamed=elements_of(facts))
     state = narrator.with_history(facts) or evidence.reasons
-    obstacles = narrator.what_blocks([call for call in calls if not call.distance.is_out_of_turn])
+    obstacles = narrator.what_blocks([call for call in calls if not call.distance.lacks_precondition])
     return Ending(evidence, block(evidence.heading, [*state, *obstacles]))

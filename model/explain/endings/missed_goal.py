@@ -9,7 +9,7 @@ The run repeats the steps after the state with the number ``start`` for ever. If
       admit(app1) is blocked throughout, at best by   the calls that could lead to the goal
         fits: size[app1] = 3 > 2 = free()
 
-Most calls are blocked in any state, only because it is not their turn: ``finish(app1)`` needs a running app. A reader
+Most calls are blocked in any state, only by a *precondition*: ``finish(app1)`` needs a running app. A reader
 wants those that a *decision* stops, which is a comparison of amounts or ranks such as the one above.
 """
 
@@ -114,8 +114,8 @@ def _blocked_toward_goal(narrator: Narrator, claim: Property, start: int, blamed
 
 
 def _is_stopped_by_decision(call: Blocked) -> bool:
-    """Return whether the call is about the blamed elements, and it is its turn."""
-    return not (call.distance.is_out_of_turn or call.distance.is_about_others)
+    """Return whether the call is about the blamed elements, and its preconditions hold."""
+    return not (call.distance.lacks_precondition or call.distance.is_about_others)
 
 
 def _idle_call(narrator: Narrator, claim: Property, start: int, blamed: Elements) -> list[Reason]:

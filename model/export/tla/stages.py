@@ -66,7 +66,7 @@ class Passes:
         """Bind a name to the new value of each variable that the pass writes."""
         if one_pass.stage:
             for symbol in one_pass.stage.symbols:
-                self.names[symbol.uid] = self._writer.naming.value(symbol.domain, one_pass.turn[symbol.uid])
+                self.names[symbol.uid] = self._writer.naming.value(symbol.domain, one_pass.loop_values[symbol.uid])
         writer = self.reading(expressions_of(one_pass.updates))
         # No guards are given, because they say nothing about the state in the middle of the step.
         writes = Updates(writer, one_pass.updates, (), dict(self.names))

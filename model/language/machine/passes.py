@@ -17,11 +17,11 @@ if TYPE_CHECKING:
 
 
 class Pass(NamedTuple):
-    """Writes that happen at once. ``turn`` has the raw values of the stage's symbols, by uid."""
+    """Writes that happen at once. ``loop_values`` has the raw values of the stage's symbols, by uid."""
 
     stage: Stage | None
     updates: tuple[Update, ...]
-    turn: dict[int, int]
+    loop_values: dict[int, int]
 
 
 def passes(machine: Machine, updates: tuple[Update, ...]) -> list[Pass]:
@@ -32,21 +32,21 @@ def passes(machine: Machine, updates: tuple[Update, ...]) -> list[Pass]:
     return list(_unrolled(machine, [Pass(stage, tuple(map(_picked, own)), {}) for stage, own in groups], {}))
 
 
-def _unrolled(machine: Machine, stages: Iterable[Pass], turn: dict[int, int]) -> Iterator[Pass]:
+def _unrolled(machine: Machine, stages: Iterable[Pass], loop_values: dict[int, int]) -> Iterator[Pass]:
     """Consecutive stages that share their next symbol are the body of one loop."""
 
     def next_loop(each: Pass) -> tuple[int, range] | None:
-        left = each.stage.symbols[len(turn) :] if each.stage else ()
+        left = each.stage.symbols[len(loop_values) :] if each.stage else ()
         return (left[0].uid, machine.values(left[0].domain)) if left else None
 
     for loop, group in itertools.groupby(stages, next_loop):
         body = list(group)
         if loop is None:
-            yield from (each._replace(turn=turn) for each in body)
+            yield from (each._replace(loop_values=loop_values) for each in body)
             continue
         uid, values = loop
         for value in values:
-            yield from _unrolled(machine, body, turn | {uid: value})
+            yield from _unrolled(machine, body, loop_values | {uid: value})
 
 
 def _picked(update: Update) -> Update:

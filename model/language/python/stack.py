@@ -32,7 +32,7 @@ _NEVER_FALL_THROUGH: Final = ("RETURN_VALUE", "RAISE_VARARGS", "RERAISE", "JUMP_
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class StackInstruction:
     """An instruction, with the height of the stack before it runs, the change of that height, and the
     offsets of the instructions that can run next."""
 
@@ -73,7 +73,7 @@ def operands(frame: FrameType, count: int) -> list[Any]:
     return [ctypes.cast(words[place] & ~_TAGS, ctypes.py_object).value for place in _places(frame, count)]
 
 
-def call_operands(frame: FrameType, call: Step) -> list[Any]:
+def call_operands(frame: FrameType, call: StackInstruction) -> list[Any]:
     """Return the callee and the arguments of ``call``, which ``frame`` is about to make."""
     values = operands(frame, 1 - call.effect)  # they all make way for one result
     if call.opname != "CALL_FUNCTION_EX":
@@ -87,28 +87,28 @@ def call_operands(frame: FrameType, call: Step) -> list[Any]:
 
 def replace_callee(frame: FrameType, function: Callable[..., object]) -> None:
     """Have ``frame`` call ``function`` instead of the built-in that it is about to call. That one is never freed."""
-    place, *_ = _places(frame, 1 - steps(frame.f_code)[frame.f_lasti].effect)
+    place, *_ = _places(frame, 1 - instructions(frame.f_code)[frame.f_lasti].effect)
     ctypes.pythonapi.Py_IncRef(ctypes.py_object(function))  # the call gives this reference up
     _words(frame)[place] = id(function)
 
 
 def _places(frame: FrameType, count: int) -> list[int]:
     code = frame.f_code
-    height = steps(code)[frame.f_lasti].height
+    height = instructions(code)[frame.f_lasti].height
     assert count <= height <= code.co_stacksize
     top = _header_words() + _variable_count(code) + height
     return [place for place, word in enumerate(_words(frame)[top - count : top], top - count) if word & ~_TAGS]
 
 
 @per_code
-def steps(code: CodeType) -> dict[int, Step]:
+def instructions(code: CodeType) -> dict[int, StackInstruction]:
     """Return each reachable instruction by its offset, and by that of its prefix, for which a tracer is called too."""
     listing = dis.Bytecode(code)
     instructions = list(listing)
     index_at = {instruction.offset: index for index, instruction in enumerate(instructions)}
     handlers = listing.exception_entries  # type: ignore[attr-defined]
     pending = [(0, 0), *((index_at[entry.target], entry.depth + entry.lasti + 1) for entry in handlers)]
-    found: dict[int, Step] = {}
+    found: dict[int, StackInstruction] = {}
     while pending:
         index, height = pending.pop()
         instruction = instructions[index]
@@ -123,7 +123,7 @@ def steps(code: CodeType) -> dict[int, Step]:
         if not instruction.opname.startswith(_NEVER_FALL_THROUGH):
             following.append((index + 1, height + effect))
         successors = tuple(instructions[successor].offset for successor, _ in following)
-        found[instruction.offset] = Step(instruction.opname, instruction.argval, height, effect, successors)
+        found[instruction.offset] = StackInstruction(instruction.opname, instruction.argval, height, effect, successors)
         pending += following
     for offset in sorted(found, reverse=True):
         if found[offset].opname == "EXTENDED_ARG":

@@ -89,12 +89,14 @@ class Watch:
 
 def _may_follow(code: CodeType, earlier: int, later: int) -> bool:
     """Return whether the instruction at the offset ``later`` can be the next that is reported after ``earlier``."""
-    steps = stack.steps(code)
-    if steps[earlier].opname in ("RERAISE", "CLEANUP_THROW"):  # they reach a handler without the event "exception"
+    instructions = stack.instructions(code)
+    # These reach a handler without the event "exception".
+    if instructions[earlier].opname in ("RERAISE", "CLEANUP_THROW"):
         return True
-    if steps[earlier] is steps[later]:  # a prefix and its instruction
+    if instructions[earlier] is instructions[later]:  # a prefix and its instruction
         return True
     return any(
-        steps[offset] is steps[later] or (steps[offset].opname in _UNREPORTED and _may_follow(code, offset, later))
-        for offset in steps[earlier].successors
+        instructions[offset] is instructions[later]
+        or (instructions[offset].opname in _UNREPORTED and _may_follow(code, offset, later))
+        for offset in instructions[earlier].successors
     )

@@ -112,16 +112,21 @@ def is_users_identity_test(function: FunctionType) -> bool:
 def tests_identity(code: CodeType) -> bool:
     """Return whether ``code``, or a function nested in it, has an ``is``."""
     nested = (constant for constant in code.co_consts if isinstance(constant, CodeType))
-    steps = bytecode.instructions(code)
-    has_test = any(step.opname in ("IS_OP", "TEST_NONE") for step in steps) or _names_a_test_for_none(steps)
+    instructions = bytecode.instructions(code)
+    has_test = any(instruction.opname in ("IS_OP", "TEST_NONE") for instruction in instructions)
+    has_test = has_test or _names_a_test_for_none(instructions)
     return has_test or not _IDENTITY_FUNCTIONS.keys().isdisjoint(code.co_names) or any(map(tests_identity, nested))
 
 
-def _names_a_test_for_none(steps: list[bytecode.Instruction]) -> bool:
+def _names_a_test_for_none(instructions: list[bytecode.Instruction]) -> bool:
     """The name alone does not tell, because many specs have ``holder.is_none()``, which needs no watch."""
-    names = [step.argval for step in steps if step.opname == "LOAD_GLOBAL"]
-    pairs = itertools.pairwise(steps)
-    names += [step.argval for before, step in pairs if step.opname == "LOAD_ATTR" and before.argval == "operator"]
+    names = [instruction.argval for instruction in instructions if instruction.opname == "LOAD_GLOBAL"]
+    pairs = itertools.pairwise(instructions)
+    names += [
+        instruction.argval
+        for before, instruction in pairs
+        if instruction.opname == "LOAD_ATTR" and before.argval == "operator"
+    ]
     return not _NONE_FUNCTIONS.keys().isdisjoint(names)
 
 
@@ -133,7 +138,7 @@ def mistake_outside_bodies(frame: FrameType) -> str | None:
 
 def _mistake(frame: FrameType) -> str | None:
     """Return what is wrong with the instruction that ``frame`` is about to run."""
-    if stack.steps(frame.f_code)[frame.f_lasti].opname == "MATCH_CLASS":
+    if stack.instructions(frame.f_code)[frame.f_lasti].opname == "MATCH_CLASS":
         subject, kind, _ = stack.operands(frame, 3)
         is_of_values = isinstance(kind, type) and issubclass(kind, int | enum.Enum | Symbol) and kind is not Symbol
         is_missed = issubclass(type(subject), NoPythonValue) and is_of_values and not isinstance(subject, kind)
@@ -149,16 +154,16 @@ def _mistake(frame: FrameType) -> str | None:
 
 def _compared(frame: FrameType) -> list[object]:
     """Return the two operands, if ``frame`` is about to test their identity."""
-    step = stack.steps(frame.f_code)[frame.f_lasti]
-    if step.opname == "IS_OP":
+    instruction = stack.instructions(frame.f_code)[frame.f_lasti]
+    if instruction.opname == "IS_OP":
         return stack.operands(frame, 2)
-    if step.opname.endswith("_NONE"):
+    if instruction.opname.endswith("_NONE"):
         return [*stack.operands(frame, 1), None]
-    if step.opname == "CALL" and step.argval == 2:
+    if instruction.opname == "CALL" and instruction.argval == 2:
         *callees, left, right = stack.operands(frame, 4)
         if any(callee is function for callee in callees for function in _IDENTITY_FUNCTIONS.values()):
             return [left, right]
-    if step.opname == "CALL" and step.argval == 1:
+    if instruction.opname == "CALL" and instruction.argval == 1:
         *callees, value = stack.operands(frame, 3)
         if any(callee is function for callee in callees for function in _NONE_FUNCTIONS.values()):
             return [value, None]

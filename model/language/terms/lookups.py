@@ -39,15 +39,15 @@ def is_hopeless(frame: FrameType, symbolic: type) -> bool:
 
 
 def _searched_keys(frame: FrameType) -> Iterable[object]:
-    step = stack.steps(frame.f_code).get(frame.f_lasti)
-    if step is None:
+    instruction = stack.instructions(frame.f_code).get(frame.f_lasti)
+    if instruction is None:
         return ()
-    if step.opname == "CONTAINS_OP":
+    if instruction.opname == "CONTAINS_OP":
         candidates = stack.operands(frame, 1)
-    elif (step.opname, step.argval) == ("BINARY_OP", SUBSCRIPT):
+    elif (instruction.opname, instruction.argval) == ("BINARY_OP", SUBSCRIPT):
         candidates = stack.operands(frame, 2)[:1]
-    elif step.opname == "CALL":  # a bound method, or a method and its object
-        callee, *arguments = stack.operands(frame, step.argval + 2)
+    elif instruction.opname == "CALL":  # a bound method, or a method and its object
+        callee, *arguments = stack.operands(frame, instruction.argval + 2)
         is_bound = type(callee) in (BuiltinMethodType, MethodWrapperType)
         candidates = [callee.__self__ if is_bound else callee, *arguments[:1]]
     else:

@@ -31,7 +31,7 @@ from model.language.translation.conditions import Condition, both, either, exist
 from model.language.translation.flow import State
 from model.language.translation.items import Item, OrderMatters, is_first, total
 from model.language.translation.passes import Loop, one_pass
-from model.language.translation.reading import Place, Scope, current, refuse
+from model.language.translation.reading import Place, Repetition, current, refuse
 from model.language.translation.values import (
     Unknown,
     choice,
@@ -44,7 +44,7 @@ from model.language.translation.values import (
 )
 
 
-def passes_at_once(loop: Loop, scope: Scope) -> Iterator[Any]:
+def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
     """Run the one pass of ``loop``. Give up if it cannot stand for all."""
     reading = current()
     recording, returns = reading.recording, reading.functions[-1].returns
@@ -90,7 +90,7 @@ def passes_at_once(loop: Loop, scope: Scope) -> Iterator[Any]:
     flow.restore(replace(loop.before, values=loop.before.values | values))
 
 
-def _placeholder(name: str, value: Any, scope: Scope) -> Any:
+def _placeholder(name: str, value: Any, scope: Repetition) -> Any:
     kind = type_of(value)
     return Symbol(name, bool if kind == BOOL else range(1)) if kind in (BOOL, INT) else Unknown(scope)
 
@@ -104,7 +104,7 @@ def _reads(roots: Iterable[Expr]) -> list[Read]:
 
 
 def _accumulated(
-    loop: Loop, scope: Scope, start: dict[Place, Any], end: State | None
+    loop: Loop, scope: Repetition, start: dict[Place, Any], end: State | None
 ) -> tuple[dict[Place, Any], list[Expr]]:
     """Return the values of the names after all passes, and the expressions by which one pass changes them."""
     values: dict[Place, Any] = {}
@@ -142,7 +142,7 @@ def _amount(new: Any, old: Symbol) -> Any:
     return None
 
 
-def _flag(old: Any, new: Any, placeholder: Symbol, scope: Scope) -> tuple[Any, Condition]:
+def _flag(old: Any, new: Any, placeholder: Symbol, scope: Repetition) -> tuple[Any, Condition]:
     """Return the value after the loop of a flag that passes only set, or only clear, and where a pass does so."""
     if placeholder.type != BOOL:
         scope.give_up()
@@ -175,7 +175,7 @@ class _Search:
     """A loop whose pass may leave it by ``break`` or by one of ``returns``. ``end`` is the state if it does not."""
 
     def __init__(
-        self, loop: Loop, scope: Scope, start: dict[Place, Any], end: State | None, returns: list[State]
+        self, loop: Loop, scope: Repetition, start: dict[Place, Any], end: State | None, returns: list[State]
     ) -> None:
         self._loop, self._scope, self._start, self.returns = loop, scope, start, returns
         self._placeholders = tuple(value for value in start.values() if isinstance(value, Symbol))

@@ -32,7 +32,7 @@ from model.language.translation.conditions import (
 from model.language.translation.flow import demand
 from model.language.translation.items import ARBITRARY, Item, Rank
 from model.language.translation.iteration import MAX_VALUES, for_item, items_of
-from model.language.translation.reading import Form, Replan, Scope, current, refuse
+from model.language.translation.reading import Form, Repetition, Replan, current, refuse
 from model.language.translation.values import (
     UNSET,
     Compound,
@@ -200,7 +200,7 @@ class Container(Compound):
 
     # ---- changing
 
-    def _foreign_scopes(self) -> list[Scope]:
+    def _foreign_scopes(self) -> list[Repetition]:
         """Return the running loops and comprehensions that have begun after it was made."""
         return [scope for scope in current().scopes if scope not in self._scopes]
 

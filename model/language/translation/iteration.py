@@ -14,7 +14,7 @@ from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
 from model.language.translation.conditions import Condition, both, named_in_loops, negation
 from model.language.translation.items import Item, Rank, concatenated, numbered, one_by_one
-from model.language.translation.reading import Form, Plan, Replan, Scope, current, refuse
+from model.language.translation.reading import Form, Plan, Repetition, Replan, current, refuse
 from model.language.translation.values import Compound, Either, definite, has_object, is_tuple
 
 MAX_VALUES = 1_000
@@ -114,7 +114,7 @@ def for_item(item: Item, *, may_write: bool = False, plan: Plan | None = None) -
     path, scopes = len(reading.recording.conditions), len(reading.scopes)
     assume(item.is_present)
     if not may_write:
-        reading.scopes.append(Scope(of_generator=plan))
+        reading.scopes.append(Repetition(of_generator=plan))
     yield
     del reading.recording.conditions[path:], reading.scopes[scopes:]
 

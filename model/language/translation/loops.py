@@ -18,7 +18,7 @@ from model.language.translation.containers import KEY, Container, Dict, View
 from model.language.translation.items import Item, one_by_one
 from model.language.translation.iteration import Generated, items_of, unchanged
 from model.language.translation.passes import Loop, one_pass
-from model.language.translation.reading import Form, Plan, Scope, caller, current, refuse
+from model.language.translation.reading import Form, Plan, Repetition, caller, current, refuse
 from model.language.translation.staged import staged_passes
 
 _MAX_PASSES = 10_000
@@ -39,7 +39,7 @@ def passes(source: Any, name: str, assigned: tuple[str, ...], may_break: bool) -
         yield from _unrolled(loop, items)
         return
     plan = reading.plan_for("for")
-    scope = Scope(plan, _form(plan, items[0]), items[0])
+    scope = Repetition(plan, _form(plan, items[0]), items[0])
     scope.names = {name: value for (owner, name), value in before.values.items() if owner is frame}
     if scope.form is Form.UNROLLED:
         yield from _unrolled(loop, items, plan)

@@ -47,7 +47,7 @@ class Replan(BaseException):
 
 
 @dataclass(eq=False)
-class Scope:
+class Repetition:
     """Code that runs once for many elements: a loop with a ``plan``, or else a comprehension or a key."""
 
     plan: Plan | None = None
@@ -105,7 +105,7 @@ class Reading:
     """Whether it does so with a copy of some code for each element."""
     has_names: bool = False
     """Whether it has an expression so large that it has got a name of its own."""
-    scopes: list[Scope] = field(default_factory=list)
+    scopes: list[Repetition] = field(default_factory=list)
     functions: list[Any] = field(default_factory=list)
     branches: list[Any] = field(default_factory=list)
     loops: list[Any] = field(default_factory=list)

@@ -27,7 +27,7 @@ from model.language.translation.conditions import both, exists, negation
 from model.language.translation.containers import List, Set
 from model.language.translation.items import ARBITRARY, Item, Rank, declaration_of, is_in_order_of_sort
 from model.language.translation.passes import Loop, one_pass
-from model.language.translation.reading import Place, Replan, Scope, current
+from model.language.translation.reading import Place, Repetition, Replan, current
 from model.language.translation.values import Element, Unknown, holds, renamed, sort_of, type_of
 from model.language.vocabulary.shares import Share
 
@@ -59,7 +59,7 @@ class _Carried:
 class _Collected:
     """A local variable that says which passes have added their own element to a list or a set."""
 
-    def __init__(self, name: str, scope: Scope) -> None:
+    def __init__(self, name: str, scope: Repetition) -> None:
         self.container, self._scope = scope.names[name], scope
         is_plain = type(self.container) in (List, Set) and not self.container.options
         is_outermost = current().scopes == [scope]  # so that the variable starts empty
@@ -85,7 +85,7 @@ class _Collected:
         write(recording, self._variable, (element,), is_added, condition=condition, origin=current_site())
 
 
-def staged_passes(loop: Loop, scope: Scope) -> Iterator[Any]:
+def staged_passes(loop: Loop, scope: Repetition) -> Iterator[Any]:
     """Run the one pass of ``loop``, inside a loop of stages."""
     reading = current()
     recording, outer = reading.recording, reading.recording.stages[-1]
@@ -136,7 +136,7 @@ def staged_passes(loop: Loop, scope: Scope) -> Iterator[Any]:
     flow.restore(after)
 
 
-def _carried_names(loop: Loop, scope: Scope) -> dict[Place, _Carried]:
+def _carried_names(loop: Loop, scope: Repetition) -> dict[Place, _Carried]:
     assert scope.plan is not None
     carried = {}
     for place in loop.assigned:
@@ -147,12 +147,12 @@ def _carried_names(loop: Loop, scope: Scope) -> dict[Place, _Carried]:
     return carried
 
 
-def _stand_in(value: Any, scope: Scope) -> Any:
+def _stand_in(value: Any, scope: Repetition) -> Any:
     """Return what a name that is not carried holds at the start of a pass."""
     return None if value is None else Unknown(scope)
 
 
-def _keep(place: Place, value: Any, start: Any, variable: _Carried | None, scope: Scope) -> None:
+def _keep(place: Place, value: Any, start: Any, variable: _Carried | None, scope: Repetition) -> None:
     """Keep the ``value`` that a pass has given to a name, for the next pass."""
     assert scope.plan is not None
     if variable is not None and variable.can_hold(value):
@@ -164,7 +164,7 @@ def _keep(place: Place, value: Any, start: Any, variable: _Carried | None, scope
         scope.give_up()
 
 
-def _begin_passes(loop: Loop, scope: Scope, outer: Stage) -> Item:
+def _begin_passes(loop: Loop, scope: Repetition, outer: Stage) -> Item:
     """Begin the first stage inside the loop, and return the item of its pass."""
     reading = current()
     item: Item = scope.item
@@ -221,7 +221,7 @@ def _deciding_ranks(item: Item) -> list[Rank]:
     return ranks
 
 
-def _key(rank: Rank, scope: Scope, *, is_reversed: bool) -> Any:
+def _key(rank: Rank, scope: Repetition, *, is_reversed: bool) -> Any:
     if rank.is_descending == is_reversed:
         return rank.value
     if not isinstance(rank.value, Share) and not (isinstance(rank.value, Expr) and rank.value.type == INT):

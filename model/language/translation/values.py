@@ -36,7 +36,7 @@ from model.language.translation.conditions import (
     negation,
     with_symbols,
 )
-from model.language.translation.reading import Scope, refuse
+from model.language.translation.reading import Repetition, refuse
 from model.language.vocabulary.shares import Ratio, Share
 
 
@@ -107,7 +107,7 @@ class Compound(NoPythonValue):
 class Unknown:
     """The value of a name that another pass of a loop may have set. Reading it needs a more general form of loop."""
 
-    def __init__(self, loop: Scope) -> None:
+    def __init__(self, loop: Repetition) -> None:
         self.loop: Final = loop
 
 

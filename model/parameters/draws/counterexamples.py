@@ -38,7 +38,7 @@ _MAX_STEPS: Final = 2_500
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class ViolatingSet:
     """``search`` has found the ``violations`` of ``machine``, which is the spec at ``point``."""
 
     machine: Machine
@@ -85,13 +85,13 @@ class Finder:
         self._takes_walks: Final = takes_walks
         self._visited: Final[list[tuple[Point, frozenset[str] | None]]] = []
 
-    def note(self, machine: Machine, point: Point, explored: Exploration) -> Found:
+    def note(self, machine: Machine, point: Point, explored: Exploration) -> ViolatingSet:
         """Take over the prover's own search of ``machine``, which was for all its properties."""
         if explored.verdict.coverage.complete:
             self._visited.append((point, None))
         return self._found(machine, point, explored)
 
-    def search(self, points: Iterable[Point], properties: Collection[str], max_states: int) -> Iterator[Found]:
+    def search(self, points: Iterable[Point], properties: Collection[str], max_states: int) -> Iterator[ViolatingSet]:
         """Yield violations until all ``properties`` have one, or the budget is spent. That follows from
         ``max_states``, the limit at one point. No point is searched twice for a property."""
         left = set(properties)
@@ -114,7 +114,7 @@ class Finder:
             if not left or self.budget.spent >= end:
                 return
 
-    def visit(self, machine: Machine, point: Point, left: Collection[str], max_states: int) -> Iterator[Found]:
+    def visit(self, machine: Machine, point: Point, left: Collection[str], max_states: int) -> Iterator[ViolatingSet]:
         """Yield the result of a breadth-first search for the properties ``left``, and then that of any walks."""
         changes = self.changes(point)
         self.budget.tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
@@ -125,7 +125,7 @@ class Finder:
         is_affordable = cost.to_compile <= _MAX_TO_COMPILE and states >= min(max_states, _MIN_STATES)
         explored = self._explore(reduced, states) if is_affordable else None
         if explored is None:
-            yield Found(machine, point, SearchElsewhere(changes, 0, is_complete=False), ())
+            yield ViolatingSet(machine, point, SearchElsewhere(changes, 0, is_complete=False), ())
             return
         coverage = explored.verdict.coverage
         self.budget.spent += cost.of(coverage.distinct_states, coverage.transitions)
@@ -157,10 +157,10 @@ class Finder:
         except SpecError:
             return None
 
-    def _found(self, machine: Machine, point: Point, explored: Exploration) -> Found:
+    def _found(self, machine: Machine, point: Point, explored: Exploration) -> ViolatingSet:
         coverage = explored.verdict.coverage
         search = SearchElsewhere(self.changes(point), coverage.distinct_states, coverage.complete)
-        found = Found(machine, point, search, traced_violations(explored.verdict.properties), coverage.fired)
+        found = ViolatingSet(machine, point, search, traced_violations(explored.verdict.properties), coverage.fired)
         if not (self.seeks_hidden_deadlocks and coverage.complete):
             return found
         return replace(found, may_hide_a_deadlock=shows_a_sign(explored.search, machine, found.violated))

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from model.parameters.draws.batches import Batch
-from model.parameters.draws.counterexamples import Found
+from model.parameters.draws.counterexamples import ViolatingSet
 from model.parameters.points import sizes_of
 
 _SETS_TO_REACH: Final = 5
@@ -29,7 +29,7 @@ class Coverage:
         self.varied: Final[set[str]] = set()
         """The parameters that have another value than the given one at some set."""
 
-    def add_built(self, found: Found) -> None:
+    def add_built(self, found: ViolatingSet) -> None:
         """Count the search of one set."""
         if not found.search.states:
             return

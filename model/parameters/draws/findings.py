@@ -15,7 +15,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from model.parameters.draws.counterexamples import Found
+from model.parameters.draws.counterexamples import ViolatingSet
 from model.parameters.draws.search import WORK_TO_SHRINK, DrawnSearch
 from model.parameters.points import Point
 from model.results.leading import MainProperty, leading_violation
@@ -26,7 +26,7 @@ from model.results.verdict import PropertyVerdict
 class Fault:
     """``violation`` is one of those in ``found``, whose point has ``undeclared`` values in these parameters."""
 
-    found: Found
+    found: ViolatingSet
     violation: PropertyVerdict
     undeclared: Sequence[str] = ()
 
@@ -61,7 +61,7 @@ class Findings:
         at_best = bool(self._search.space.undeclared(point)), False
         return name not in self._best or at_best < self._best[name].weakness
 
-    def add(self, found: Found) -> None:
+    def add(self, found: ViolatingSet) -> None:
         """Keep each violation that is the first or a better example."""
         undeclared = self._search.space.undeclared(found.point)
         faults = [Fault(found, violation, undeclared) for violation in found.violations]

@@ -70,14 +70,18 @@ class Meter:
         return None
 
     def _note_numbers(self, frame: FrameType) -> None:
-        literals = [step.argval for step in bytecode.instructions(frame.f_code) if step.opname == "LOAD_CONST"]
+        literals = [
+            instruction.argval
+            for instruction in bytecode.instructions(frame.f_code)
+            if instruction.opname == "LOAD_CONST"
+        ]
         for value in (*literals, *map(frame.f_globals.get, frame.f_code.co_names)):
             items: Any = value if type(value) in (tuple, frozenset) else [value]
             self.numbers.update(item for item in items if type(item) is int)
 
     def _on_event(self, frame: FrameType, event: str, _argument: object) -> Any:
         if event == "opcode":
-            self._charge(1 + _compiled_work(stack.steps(frame.f_code)[frame.f_lasti], frame))
+            self._charge(1 + _compiled_work(stack.instructions(frame.f_code)[frame.f_lasti], frame))
         elif event == "return" and frame is self._loading:
             self._loading = None
         return self._on_event
@@ -94,18 +98,18 @@ def _is_generated(frame: FrameType) -> bool:
     return code.co_filename == "<string>" and code.co_name.startswith(("<", "__"))
 
 
-def _compiled_work(step: stack.Step, frame: FrameType) -> int:
+def _compiled_work(instruction: stack.StackInstruction, frame: FrameType) -> int:
     """An estimate beforehand, because nothing interrupts ``[0] * quota`` or ``sum(range(quota))``."""
-    if step.opname in ("LIST_EXTEND", "SET_UPDATE"):
+    if instruction.opname in ("LIST_EXTEND", "SET_UPDATE"):
         return _size(stack.operands(frame, 1)[0])
-    if step.opname == "BINARY_OP":
+    if instruction.opname == "BINARY_OP":
         pair = stack.operands(frame, 2)
-        if step.argval in _POWERS:
+        if instruction.argval in _POWERS:
             return _size(pair[1])
-        if step.argval in _PRODUCTS and any(type(operand) in _COLLECTIONS for operand in pair):
+        if instruction.argval in _PRODUCTS and any(type(operand) in _COLLECTIONS for operand in pair):
             return math.prod(map(_size, pair))
-    if step.opname in stack.CALLS:
-        callee, *arguments = stack.call_operands(frame, step)
+    if instruction.opname in stack.CALLS:
+        callee, *arguments = stack.call_operands(frame, instruction)
         return _work_of_call(callee, arguments)
     return 0
 

@@ -112,7 +112,7 @@ class _Tracer:
 
     def _on_event(self, frame: FrameType, event: str, argument: Any) -> None:
         if event == "opcode":
-            self._before(stack.steps(frame.f_code)[frame.f_lasti], frame)
+            self._before(stack.instructions(frame.f_code)[frame.f_lasti], frame)
         elif event == "line" and owner_of(frame).is_users:
             self._latest_line = _location(frame)
         elif event == "return" and self._consumers and (name := self._consumers.get(frame.f_code)):
@@ -124,16 +124,16 @@ class _Tracer:
         if event == "return" and frame in self._library_calls:
             self._leave_library(frame)
 
-    def _before(self, step: stack.Step, frame: FrameType) -> None:
-        match step.opname:
+    def _before(self, instruction: stack.StackInstruction, frame: FrameType) -> None:
+        match instruction.opname:
             case call if call in stack.CALLS:
-                self._last_operands = stack.call_operands(frame, step)
+                self._last_operands = stack.call_operands(frame, instruction)
                 callee, *arguments = self._last_operands
                 self._check_call(callee, arguments, frame)
             case "CONTAINS_OP":
                 self._last_operands = stack.operands(frame, 2)
             case _:
-                _check_instruction(step, frame)
+                _check_instruction(instruction, frame)
 
     def _check_call(self, callee: Any, arguments: Sequence[Any], frame: FrameType) -> None:
         if type(callee) not in (FunctionType, MethodType):  # Python code is watched itself
@@ -271,8 +271,8 @@ def _note_test(test: str, values: Iterable[Any], misjudged: tuple[type, ...], fr
             value._used(f"is tested with `{test}`", _location(frame), kind=UseKind.TYPE_TEST)
 
 
-def _check_instruction(step: stack.Step, frame: FrameType) -> None:
-    match step.opname:
+def _check_instruction(instruction: stack.StackInstruction, frame: FrameType) -> None:
+    match instruction.opname:
         case test if test == "IS_OP" or test.endswith("_NONE"):
             pair = stack.operands(frame, 2) if test == "IS_OP" else [*stack.operands(frame, 1), None]
             if any(type(value) in _STAND_INS for value in pair) and _may_be_same(*pair):
@@ -284,9 +284,9 @@ def _check_instruction(step: stack.Step, frame: FrameType) -> None:
             _note_test("match", stack.operands(frame, 1), _RESULTS, frame)
         case "MATCH_SEQUENCE":
             _note_test("match", stack.operands(frame, 1), (*_RESULTS, OpenItems), frame)
-        case "LOAD_ATTR" if step.argval in _OWN_ATTRIBUTES:
-            misjudged = (*_RESULTS, Size) if step.argval == "__class__" else _STAND_INS
-            _note(f"is queried for its {step.argval}", stack.operands(frame, 1), misjudged, frame)
+        case "LOAD_ATTR" if instruction.argval in _OWN_ATTRIBUTES:
+            misjudged = (*_RESULTS, Size) if instruction.argval == "__class__" else _STAND_INS
+            _note(f"is queried for its {instruction.argval}", stack.operands(frame, 1), misjudged, frame)
 
 
 def _check_class(word: str, subject: Any, classes: Any, frame: FrameType) -> None:

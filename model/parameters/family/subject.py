@@ -26,7 +26,7 @@ FEW: Final = 2
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class FamilySource:
     """The spec function ``build`` at the parameters ``given``.
 
     The stand-ins carry the values of ``base``, which has a number in place of a tuple if the spec takes one. ``sizes``
@@ -61,7 +61,7 @@ class Subject:
 class OpenParameters:
     """The parameters ``names`` of ``subject``. Raises Unreadable if they cannot be open together."""
 
-    def __init__(self, subject: Subject, names: Sequence[str]) -> None:
+    def __init__(self, subject: FamilySource, names: Sequence[str]) -> None:
         self.subject: Final = subject
         self.build: Final = subject.build
         self.sizes: Final = {name: sorts for name, sorts in subject.sizes.items() if name in names}
@@ -69,7 +69,7 @@ class OpenParameters:
         """The open parameters that are not sizes."""
         self.lengths: Final = subject.lengths(names)
         """The open parameters that are always tuples. Each has its length: the name of a size, or a number."""
-        subject.tell(f"opening {', '.join(names) or 'the spec'}")
+        subject.tell(f"evaluating the spec for any {', '.join(names)}" if names else "evaluating the spec")
         base = {name: subject.base[name] if name in names else value for name, value in subject.given.items()}
         wider = changed(base, {name: max(value_of(name, base), FEW) for name in self.sizes}, self.lengths)
         self.base: Final = wider if built(self.build, wider) else base

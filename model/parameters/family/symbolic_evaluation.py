@@ -32,7 +32,7 @@ from model.parameters.family.comparisons import Comparisons
 from model.parameters.family.covered_values import CoveredValues
 from model.parameters.family.element_values import open_element_values
 from model.parameters.family.sizes import Family
-from model.parameters.family.subject import OpenParameters, Subject
+from model.parameters.family.subject import FamilySource, OpenParameters
 
 
 class SymbolicEvaluation:
@@ -42,7 +42,7 @@ class SymbolicEvaluation:
     the time. So a caller that looks for the parameters that can be open may construct several, and test only the last.
     """
 
-    def __init__(self, subject: Subject, names: Sequence[str]) -> None:
+    def __init__(self, subject: FamilySource, names: Sequence[str]) -> None:
         self._parameters: Final = OpenParameters(subject, names)
         self._paths: Final = AcceptedPaths(self._parameters)
         self._comparisons: Final = Comparisons(self._parameters, self._paths)

@@ -10,7 +10,7 @@ from gangproof.runtime.errors import UsageError
 from model.explore.search.initial import NoInitialState
 from model.language import Machine
 from model.parameters.budget import WorkBudget
-from model.parameters.building import Failure, machine_at
+from model.parameters.building import BuildFailure, machine_at
 from model.parameters.cost import SearchCost
 from model.parameters.points import Build, Point
 from model.parameters.rejections import original_error
@@ -48,7 +48,7 @@ class PlainCosts:
 def build_set(build: Build, given: Point, point: Point, budget: WorkBudget) -> Machine | Rejection:
     """Raises UsageError if the spec fails at ``point`` in another way than by rejecting it."""
     machine = machine_at(build, {**given, **point}, budget)
-    if not isinstance(machine, Failure):
+    if not isinstance(machine, BuildFailure):
         return machine
     if machine.is_crash or machine.is_refusal:
         raise UsageError(f"with {format_values(point)}: {machine.error}")

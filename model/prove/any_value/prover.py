@@ -97,7 +97,7 @@ class Decided:
 
 @dataclass(frozen=True, slots=True)
 class Proofs:
-    """The `Subject` of the answer, from which a certificate is made. Each layout has proofs of the same properties."""
+    """The `ProofSubject`, from which a certificate is made. Each layout has proofs of the same properties."""
 
     build: Build
     machine: Machine
@@ -190,7 +190,7 @@ class _Prover:
             if not layout.open:
                 reasons = [f"{name}: {self._why_fixed[name]}" for name in question.numbers if name in self._why_fixed]
                 raise Unreadable("; ".join([f"{cycle}, and no other number can be left open", *reasons]))
-            self._budget.tell(f"opening {', '.join(layout.open)}")
+            self._budget.tell(f"evaluating the spec for any {', '.join(layout.open)}")
             try:
                 opened = open_layout(question.build, layout, self._safety, self._budget)
             except NeedsValues as needs:

@@ -1,6 +1,6 @@
 """Binds the kubernetes spec to the reference scheduler.
 
-``Subject`` is the scheduler with its environment: owners create pods, bindings succeed or fail, and pods leave. Each
+``Setup`` is the scheduler with its environment: owners create pods, bindings succeed or fail, and pods leave. Each
 pod takes one unit of CPU, and its group's memory if nodes have a second resource. Preempted groups leave as a whole
 (disruption mode All). Each event is applied to the scheduler and translated into actions, which the tests' follower
 takes and compares.
@@ -60,7 +60,7 @@ INTERNAL = frozenset(
 
 
 @dataclass
-class Subject:
+class Setup:
     """The reference scheduler and its environment for one machine.
 
     ``odd``: each group's mismatched pod. ``done``: finished groups. ``failures`` and ``misfits`` are counts so far.
@@ -98,7 +98,7 @@ class Subject:
     def parameters(self) -> Mapping[str, Any]:
         return self.machine.parameters
 
-    def copy(self) -> Subject:
+    def copy(self) -> Setup:
         """Return an independent copy."""
         return copy.deepcopy(self, {id(each): each for each in (self.machine, self.scheduler.options)})
 

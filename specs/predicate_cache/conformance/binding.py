@@ -31,7 +31,7 @@ QUEUE: Final = "queue"
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class Setup:
     """The configuration, nodes and jobs for one machine."""
 
     configuration: Configuration
@@ -46,7 +46,7 @@ class Subject:
         return scheduler
 
 
-def subject_for(machine: Machine) -> Subject:
+def subject_for(machine: Machine) -> Setup:
     """Build the subject for a machine. Raise ValueError for ``repaired``, which no code implements."""
     return subject_of(machine.parameters)
 
@@ -57,7 +57,7 @@ def cluster_of(p: Mapping[str, Any]) -> tuple[list[Host], list[Template]]:
     return cluster(Workload(p["workload"]), Constraint(p["constraint"]), p["workers"], *spare)
 
 
-def subject_of(p: Mapping[str, Any]) -> Subject:
+def subject_of(p: Mapping[str, Any]) -> Setup:
     """Build the subject for the parameters of the spec."""
     if p["repaired"]:
         raise ValueError("the binding requires repaired=false")
@@ -76,7 +76,7 @@ def subject_of(p: Mapping[str, Any]) -> Subject:
     configuration = Configuration(
         ("allocate",), tiers(("priority", "gang", "predicates")), Edition(edition.value), p["cache"]
     )
-    return Subject(configuration, nodes, jobs)
+    return Setup(configuration, nodes, jobs)
 
 
 def _tasks(job: str, templates: Sequence[Template], annotation: Annotation, first: First) -> list[TaskSpec]:
@@ -105,7 +105,7 @@ def _constraints(selection: Selection) -> Constraints:
 class Reporter:
     """Translates what a scheduler does into steps and states. Set ``is_idle`` for a session without pending tasks."""
 
-    def __init__(self, subject: Subject, scheduler: Scheduler) -> None:
+    def __init__(self, subject: Setup, scheduler: Scheduler) -> None:
         self._subject, self._scheduler, self.is_idle = subject, scheduler, False
 
     def of_record(self, record: Record) -> list[Report]:
@@ -143,7 +143,7 @@ class Reporter:
         }
 
 
-def observed(subject: Subject, scheduler: Scheduler, is_idle: bool = False) -> dict[str, Value]:
+def observed(subject: Setup, scheduler: Scheduler, is_idle: bool = False) -> dict[str, Value]:
     """Return the scheduler's state as cells of the spec. ``is_idle``: no job is pending in this session."""
     seen: dict[str, Value] = {"session": scheduler.session is not None and not is_idle}
     on_node = (TaskStatus.ALLOCATED, TaskStatus.BINDING, TaskStatus.RUNNING)

@@ -32,7 +32,7 @@ from specs._support.walking import Call, Divergence
 from specs.ray.current import terminations_first
 from specs.ray.design import Instance, Loop, Node, Order
 from specs.ray.life_cycle import HAS_CLOUD_INSTANCE, Status
-from specs.ray.parameters import Edition, Scope, Timers
+from specs.ray.parameters import CheckedParameters, Edition, Timers
 
 WORKER: Final = "worker"
 SECOND: Final = "second"
@@ -49,7 +49,7 @@ _CALLS_RAY: Final = (Ray.RAY_STOP_REQUESTED, Ray.RAY_INSTALLING)
 _OWNED: Final = frozenset(status.name for status in HAS_CLOUD_INSTANCE)
 
 
-def scope_of(machine: Machine) -> Scope:
+def scope_of(machine: Machine) -> CheckedParameters:
     """Return a machine's scope. Raise ValueError for parameters that are not bound."""
     # A direct call or a user's variation lacks `parameters`, but knows the call of `ray` that it came from.
     call = machine.origin
@@ -58,18 +58,18 @@ def scope_of(machine: Machine) -> Scope:
     bound = inspect.signature(call.func).bind(*call.args, **call.keywords)
     bound.apply_defaults()
     given = bound.arguments
-    scope = Scope(**{**given, "edition": Edition(given["edition"]), "timers": Timers(given["timers"])})
+    scope = CheckedParameters(**{**given, "edition": Edition(given["edition"]), "timers": Timers(given["timers"])})
     if scope.split or scope.late_launches:
         raise ValueError("the binding requires split=false and late_launches=0")
     return scope
 
 
-def release_of(scope: Scope) -> Release:
+def release_of(scope: CheckedParameters) -> Release:
     """Return the Ray release of an edition."""
     return Release.CURRENT if scope.current else Release.DESIGN
 
 
-def subject_for(scope: Scope) -> AutoscalingConfig:
+def subject_for(scope: CheckedParameters) -> AutoscalingConfig:
     """Return the configuration for a scope: worker groups whose nodes have one CPU."""
     out = TIME_OUT_S if scope.timeouts else NEVER_S
     sizes = scope.max_workers, scope.min_workers

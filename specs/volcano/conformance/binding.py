@@ -25,8 +25,8 @@ from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from specs._support.walking import Call, Report
 from specs.volcano import design as spec
+from specs.volcano.parameters import CheckedParameters, Layout, Sizes, check_parameters
 from specs.volcano.parameters import Edition as SpecEdition
-from specs.volcano.parameters import Layout, Scope, Sizes, scope
 
 UNIT = 1000
 """Milli-cores in a unit of the spec."""
@@ -38,7 +38,7 @@ Place = tuple[str, str, str]
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class Setup:
     """The configuration, nodes, queues and possible jobs for one machine."""
 
     configuration: Configuration
@@ -65,7 +65,7 @@ def job_name(place: Place) -> str:
     return "/".join(place)
 
 
-def subject_for(machine: Machine) -> Subject:
+def subject_for(machine: Machine) -> Setup:
     """Build the subject for a machine. Raise ValueError for parameters that are not bound."""
     p: Mapping[str, Any] = machine.parameters
     for name, unbound in (("slow_ends", 0), ("repaired", False), ("preempt", False)):
@@ -90,7 +90,7 @@ def subject_for(machine: Machine) -> Subject:
     drains = p["drains"] > 0
     count, units = (checked.capacity, 1) if drains else (1, checked.capacity)
     edition = Edition(SpecEdition(p["edition"]).value)
-    return Subject(
+    return Setup(
         Configuration(("allocate",), tiers(("gang", "drf", "predicates", "proportion")), edition),
         tuple(Node(f"node{i}", Resources(vcore=units * UNIT, memory=checked.memory_capacity)) for i in range(count)),
         tuple(Queue(name, w) for name, w in zip(names[spec.Queue], checked.queue_weights, strict=True)),
@@ -100,20 +100,20 @@ def subject_for(machine: Machine) -> Subject:
     )
 
 
-def _scope(p: Mapping[str, Any]) -> Scope:
+def _scope(p: Mapping[str, Any]) -> CheckedParameters:
     def each(value: Any) -> Any:
         return tuple(value) if isinstance(value, list) else value
 
     named = ("queues", "namespaces", "jobs", "size", "minimum", "capacity", "memory", "memory_capacity")
     numbers: dict[str, Any] = {name: each(p[name]) for name in named}
     sizes = Sizes(**numbers, queue_weight=each(p["queue_weight"]), namespace_weight=each(p["namespace_weight"]))
-    return scope(Layout(p["layout"]), SpecEdition(p["edition"]), sizes)
+    return check_parameters(Layout(p["layout"]), SpecEdition(p["edition"]), sizes)
 
 
 class SessionReader:
     """Translates the steps of one session into calls of the spec."""
 
-    def __init__(self, subject: Subject) -> None:
+    def __init__(self, subject: Setup) -> None:
         self._places = {job_name(place): place for place in subject.jobs}
         self.turn: Place | None = None
         """The job whose statement is open in the spec."""
@@ -151,7 +151,7 @@ class SessionReader:
 class Reporter:
     """Translates what a scheduler does into steps and states. Set ``is_idle`` for a session without pending tasks."""
 
-    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
+    def __init__(self, machine: Machine, subject: Setup, scheduler: Scheduler) -> None:
         self._subject, self._scheduler, self._reader = subject, scheduler, SessionReader(subject)
         self._cells = set(map(machine.show_cell, machine.cells()))
         self._places = {job_name(place): place for place in subject.jobs}
@@ -192,7 +192,7 @@ class Reporter:
 
 
 def observed(
-    subject: Subject, scheduler: Scheduler, turn: Place | None, is_idle: bool = False, is_over: bool = False
+    subject: Setup, scheduler: Scheduler, turn: Place | None, is_idle: bool = False, is_over: bool = False
 ) -> dict[str, Value]:
     """Return the scheduler's state as cells of the spec.
 

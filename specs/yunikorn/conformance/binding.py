@@ -27,7 +27,7 @@ from reference.schedulers.yunikorn.options import Options
 from reference.schedulers.yunikorn.state import ApplicationState
 from specs._support.walking import Call
 from specs.yunikorn import design as spec
-from specs.yunikorn.parameters import Queues, Timers, scope
+from specs.yunikorn.parameters import Queues, Timers, check_parameters
 
 GROUP = "members"
 UNIT = 1000
@@ -35,17 +35,17 @@ UNIT = 1000
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class Setup:
     """The cluster and options for one machine."""
 
     cluster: Cluster
     options: Options
 
 
-def subject_for(machine: Machine) -> Subject:
+def subject_for(machine: Machine) -> Setup:
     """Build the subject for a machine, using the machine's names."""
     p: Mapping[str, Any] = machine.parameters
-    checked = scope(
+    checked = check_parameters(
         p["apps"],
         _sizes(p["size"]),
         p["nodes"],
@@ -73,7 +73,7 @@ def subject_for(machine: Machine) -> Subject:
             for i, (name, leaf, size) in enumerate(zip(apps, queue_names, checked.sizes, strict=True))
         ),
     )
-    return Subject(cluster, Options(SortPolicy(p["policy"]), p["reject_fair"], CoreGate(p["gate"])))
+    return Setup(cluster, Options(SortPolicy(p["policy"]), p["reject_fair"], CoreGate(p["gate"])))
 
 
 def environment_for(machine: Machine, cordons: int = 1) -> Environment:

@@ -14,7 +14,7 @@ from specs._support.reachability import reachable_if
 from specs.yunikorn.current.core import declare_confirmations, declare_cycle, declare_expiry, declare_pods
 from specs.yunikorn.current.events import declare_events
 from specs.yunikorn.current.life_cycle import declare_life_cycles
-from specs.yunikorn.current.parameters import Recovery, Scope, Style
+from specs.yunikorn.current.parameters import CheckedParameters, Recovery, Style
 from specs.yunikorn.current.picture import picture
 from specs.yunikorn.current.progress import declare_progress
 from specs.yunikorn.current.properties import (
@@ -75,7 +75,7 @@ def yunikorn_current(
     limit how often each event happens. Each configuration update raises the user's limit by one unit. Raises ValueError
     for invalid sizes.
     """
-    scope = Scope(
+    scope = CheckedParameters(
         apps,
         size,
         groups,

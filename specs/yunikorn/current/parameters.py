@@ -47,7 +47,7 @@ class Size:
 
 
 @dataclass(frozen=True)
-class Scope:
+class CheckedParameters:
     """Validated parameters. ``memory`` is a node's, or 0 if it is not modelled."""
 
     apps: int

@@ -6,10 +6,10 @@ from collections import Counter
 from typing import Any
 
 from model.scene import Name, Scene
-from specs.yunikorn.current.parameters import Scope
+from specs.yunikorn.current.parameters import CheckedParameters
 
 
-def picture(scope: Scope, s: Any, cluster: Scene) -> None:
+def picture(scope: CheckedParameters, s: Any, cluster: Scene) -> None:
     """Show the core's allocations of the first resource, and both states of each application."""
     for n in s.Node:
         cluster.node(n, scope.capacity, status="lost" if s.lost[n] else "leaving" if s.leaving[n] else "")

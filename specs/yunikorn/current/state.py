@@ -7,7 +7,7 @@ from typing import Any
 
 from model.language import Expr, Machine, Sort, Variable, all_, among, any_, count_, ite, record, sum_
 from specs.yunikorn.current.groups import Group, Grouped, Groups
-from specs.yunikorn.current.parameters import Recovery, Scope, Size
+from specs.yunikorn.current.parameters import CheckedParameters, Recovery, Size
 
 
 class App(Sort):
@@ -120,7 +120,7 @@ class State:
     0 for none. ``wanted``: the last demand reported to the autoscaler.
     """
 
-    def __init__(self, m: Machine, scope: Scope) -> None:
+    def __init__(self, m: Machine, scope: CheckedParameters) -> None:
         self.scope = scope
         s = scope
         m.sort(App, s.apps, ordered=True)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from model.semantics import Fault
 from specs._support.walking import Call, SpecWalk
-from specs.kubernetes.conformance.binding import Subject
+from specs.kubernetes.conformance.binding import Setup
 
 
 class Follower(SpecWalk):
     """Follows a subject in the spec."""
 
-    def follow(self, subject: Subject, event: Call, calls: list[Call]) -> list[Call]:
+    def follow(self, subject: Setup, event: Call, calls: list[Call]) -> list[Call]:
         """Take and return the steps of ``event``. Raise Divergence if one is disabled or the states differ."""
         taken: list[Call] = []
         for call in calls:

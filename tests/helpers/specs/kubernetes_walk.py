@@ -12,7 +12,7 @@ from model.language import Machine
 from model.semantics import State
 from specs._support.loading import build_spec
 from specs._support.walking import Call
-from specs.kubernetes.conformance.binding import INTERNAL, Subject
+from specs.kubernetes.conformance.binding import INTERNAL, Setup
 from tests.helpers.specs.kubernetes_follower import Follower
 
 Parameters = tuple[tuple[str, object], ...]
@@ -28,7 +28,7 @@ def machine_for(parameters: Parameters) -> Machine:
     return build_spec("kubernetes", dict(parameters))
 
 
-def offers_differ(subject: Subject, follower: Follower) -> set[Call]:
+def offers_differ(subject: Setup, follower: Follower) -> set[Call]:
     """Return the events on which environment and spec disagree, except unbound ones and ties in activeQ."""
     offered = {call for call in subject.events() if call[0] != "decide"}
     enabled = follower.enabled()
@@ -39,10 +39,10 @@ def offers_differ(subject: Subject, follower: Follower) -> set[Call]:
     return (offered - external) | missing | waiting
 
 
-def play(parameters: Parameters, events: str, subject: Subject | None = None) -> list[Call]:
+def play(parameters: Parameters, events: str, subject: Setup | None = None) -> list[Call]:
     """Perform the named events and return their actions. Raise AssertionError if one is not possible."""
     machine = machine_for(parameters)
-    subject, follower = subject or Subject(machine), Follower(machine)
+    subject, follower = subject or Setup(machine), Follower(machine)
     taken: list[Call] = []
     for name, arguments in re.findall(r"(\w+)\((.*?)\)", events):
         event = (name, tuple(filter(None, arguments.split(","))))
@@ -63,7 +63,7 @@ class Walk:
 def walk(parameters: Parameters) -> Walk:
     """Visit every state of the scheduler and its environment. Raise at the first difference."""
     machine = machine_for(parameters)
-    first = Subject(machine), Follower(machine)
+    first = Setup(machine), Follower(machine)
     result = Walk()
     seen = {_fingerprint(*first)}
     waiting = [first]
@@ -83,6 +83,6 @@ def walk(parameters: Parameters) -> Walk:
     return result
 
 
-def _fingerprint(subject: Subject, follower: Follower) -> Hashable:
+def _fingerprint(subject: Setup, follower: Follower) -> Hashable:
     """All that decides what comes next."""
     return follower.state, subject.key()

@@ -6,14 +6,14 @@ from model.language import Machine
 from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
-from specs.predicate_cache.conformance.binding import Reporter, Subject
+from specs.predicate_cache.conformance.binding import Reporter, Setup
 from tests.helpers.specs.sessions import SessionFollower
 
 
-class Follower(SessionFollower[Subject, Scheduler]):
+class Follower(SessionFollower[Setup, Scheduler]):
     """Follows a scheduler in the spec, as its observer. Raises Divergence for a disabled step or another state."""
 
-    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
+    def __init__(self, machine: Machine, subject: Setup, scheduler: Scheduler) -> None:
         super().__init__(machine, subject, scheduler)
         self._reporter = Reporter(subject, scheduler)
 

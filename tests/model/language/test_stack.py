@@ -22,7 +22,7 @@ def nested(code):
 @pytest.mark.parametrize("module", ["argparse", "asyncio.tasks", "contextlib", "dataclasses", "traceback"])
 def test_the_heights_agree_with_the_compiler(module):
     for code in nested(compile(inspect.getsource(importlib.import_module(module)), module, "exec")):
-        for step in stack.steps(code).values():
+        for step in stack.instructions(code).values():
             assert 0 <= step.height <= code.co_stacksize
             assert step.opname != "RETURN_VALUE" or step.height == 1
 
@@ -53,7 +53,7 @@ def test_the_operands_are_read(name):
     def tracer(frame, event, _):
         if event == "call":
             stack.trace_instructions(frame, tracer)
-        elif event == "opcode" and stack.steps(frame.f_code)[frame.f_lasti].opname == "IS_OP":
+        elif event == "opcode" and stack.instructions(frame.f_code)[frame.f_lasti].opname == "IS_OP":
             seen.append(stack.operands(frame, 2))
         return tracer
 
@@ -74,7 +74,7 @@ def test_a_callee_is_replaced_for_one_call(call):
     def tracer(frame, event, _):
         if event == "call":
             stack.trace_instructions(frame, tracer)
-        elif event == "opcode" and (step := stack.steps(frame.f_code)[frame.f_lasti]).opname in stack.CALLS:
+        elif event == "opcode" and (step := stack.instructions(frame.f_code)[frame.f_lasti]).opname in stack.CALLS:
             if stack.call_operands(frame, step)[0] is type:
                 stack.replace_callee(frame, doubled)
         return tracer

@@ -7,7 +7,7 @@ import pytest
 from gangproof.designs.drivers.reference.kubernetes import KubernetesDriver
 from reference.schedulers.kubernetes.queue import Place
 from specs.kubernetes import Cycle, Edition
-from specs.kubernetes.conformance.binding import Subject
+from specs.kubernetes.conformance.binding import Setup
 from tests.helpers.samples import example_count
 from tests.helpers.specs.driving import covered, fuzz
 from tests.helpers.specs.kubernetes_faults import FAULTS, Fault, fault_name
@@ -95,7 +95,7 @@ create_pod(podgroup1) pop(podgroup1) decide() victims_leave(podgroup1)
 
 def test_the_room_that_victims_leave_wakes_what_is_left_of_their_group() -> None:
     scope = given(pods=2, min_count=1, nodes=1, misfits=0, failures=0)
-    subject = Subject(machine_for(scope))
+    subject = Setup(machine_for(scope))
     play(scope, VICTIM_WAITS, subject)
     assert subject.scheduler.queue.place("podgroup1") is Place.BACKOFF
 
@@ -103,7 +103,7 @@ def test_the_room_that_victims_leave_wakes_what_is_left_of_their_group() -> None
 def test_unbound_parameters_are_rejected() -> None:
     for scope in (given(late=True, misfits=0), given(cycle=Cycle.POD_BY_POD, misfits=0)):
         with pytest.raises(ValueError, match="late=false and cycle=pod_group"):
-            Subject(machine_for(scope))
+            Setup(machine_for(scope))
 
 
 # ---- faults of the scheduler

@@ -17,7 +17,7 @@ from model.conform import Conformance, Ending, conform
 from model.language import Machine
 from model.results.errors import FileError
 from specs._support.loading import build_spec
-from specs.kubernetes.conformance.binding import Subject
+from specs.kubernetes.conformance.binding import Setup
 from specs.kubernetes.conformance.log import audit, read
 from tests.helpers.samples import example_count
 from tests.helpers.specs.kubernetes_follower import Follower
@@ -54,7 +54,7 @@ def group(name: str, condition: str, second: int) -> dict[str, Any]:
 def objects_of(seed: int, steps: int) -> list[dict[str, Any]]:
     """A random run of the reference; three events a second."""
     random = Random(seed)
-    subject, follower = Subject(machine()), Follower(machine())
+    subject, follower = Setup(machine()), Follower(machine())
     objects: list[dict[str, Any]] = []
     for number in range(steps):
         events = subject.events()

@@ -13,7 +13,7 @@ from reference.schedulers.volcano.actions.allocate import ErrorCache
 from reference.schedulers.volcano.api import TaskStatus
 from specs._support.loading import build_spec
 from specs.predicate_cache import Annotation, Constraint, Edition, First, Workload
-from specs.predicate_cache.conformance.binding import Subject, subject_for
+from specs.predicate_cache.conformance.binding import Setup, subject_for
 from tests.helpers.specs.driving import covered, fuzz
 from tests.helpers.specs.predicate_cache_follower import Follower
 
@@ -48,7 +48,7 @@ def machine_for(given_scope: Parameters) -> Machine:
 def run(given_scope: Parameters, ends: list[int]) -> Follower:
     """A session, and one more after each of the jobs of these numbers has ended, if it runs."""
     machine = machine_for(given_scope)
-    subject: Subject = subject_for(machine)
+    subject: Setup = subject_for(machine)
     scheduler = subject.scheduler()
     follower = Follower(machine, subject, scheduler)
     scheduler.run_session()

@@ -22,7 +22,7 @@ from reference import cluster
 from specs._support.loading import SpecLoadError, load_spec
 from specs.yunikorn.design import Policy
 from specs.yunikorn.machine import yunikorn_design
-from specs.yunikorn.parameters import Gate, Queues, Timers, scope
+from specs.yunikorn.parameters import Gate, Queues, Timers, check_parameters
 from tests.helpers.samples import example_count
 from tests.helpers.specs.samples import one_in
 from tests.helpers.specs.tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
@@ -176,7 +176,7 @@ def scopes(draw: st.DrawFn) -> dict[str, Any]:
 @settings(max_examples=example_count(12))
 @given(scopes())
 def test_no_scope_is_vacuous_and_only_progress_can_be_violated(p: dict[str, Any]) -> None:
-    checked = scope(*(p[n] for n in ("apps", "size", "nodes", "capacity", "quota", "leaf_quota", "queues")))
+    checked = check_parameters(*(p[n] for n in ("apps", "size", "nodes", "capacity", "quota", "leaf_quota", "queues")))
     room = sum(checked.capacities)
     every_gang_fits = all(size <= room for size in checked.accepted_sizes)
     verdict = explore(yunikorn_design(**p))

@@ -9,7 +9,7 @@ from gangproof.designs.drivers.reference.calls import Report, disabled, flat
 from model.language import Machine
 from model.results.trace import Value
 from specs._support.walking import Call
-from specs.kubernetes.conformance.binding import INTERNAL, Subject
+from specs.kubernetes.conformance.binding import INTERNAL, Setup
 
 
 class KubernetesDriver:
@@ -21,7 +21,7 @@ class KubernetesDriver:
     )  # fmt: skip
 
     def __init__(self, machine: Machine) -> None:
-        self.subject = Subject(machine)
+        self.subject = Setup(machine)
         actions = {action.name for action in machine.actions}
         self._internal = actions & INTERNAL
         # The subject breaks the ties of activeQ, and does not create every kind of misfit.

@@ -12,7 +12,7 @@ from reference.schedulers.volcano.options import Edition as ReferenceEdition
 from reference.schedulers.volcano.scheduler import Scheduler
 from specs._support.walking import Call
 from specs.volcano import design as spec
-from specs.volcano.conformance.binding import Place, Subject, job_name, subject_for
+from specs.volcano.conformance.binding import Place, Setup, job_name, subject_for
 
 Move = tuple[Call, Callable[[], Record]]
 """The action of the spec that an event is, and the event."""
@@ -23,7 +23,7 @@ class Environment:
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
-        self.subject: Subject = subject_for(self.machine)
+        self.subject: Setup = subject_for(self.machine)
         self.scheduler: Scheduler = self.subject.scheduler()
         self.used: dict[str, int] = {}
         self.done: set[str] = set()

@@ -39,7 +39,7 @@ from model.parameters.smt.terms import (
 from model.prove.any_size.logic.abstraction import witnesses
 from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.sums import ghost
-from model.prove.any_size.search.samples import Samples, Scope, values_in
+from model.prove.any_size.search.samples import BoundSymbols, Samples, values_in
 from model.prove.any_size.search.templates import Templates, in_case, is_inequality, member_cases
 from model.prove.any_size.search.vocabulary import Vocabulary
 
@@ -64,7 +64,7 @@ def candidates(
     return list(by_text.values())
 
 
-def _guess(symbols: Scope, body: Expr) -> Candidate:
+def _guess(symbols: BoundSymbols, body: Expr) -> Candidate:
     """That ``body`` holds for all ``symbols``. It has no claim, since it is no part of a property of the spec."""
     return Candidate(symbols, body, None, variables_in(body))
 

@@ -20,7 +20,7 @@ from model.prove.any_size.logic.orders import precedes
 from model.prove.any_size.logic.tails import is_disabled, is_first
 from model.prove.any_size.search.measures import DeductionParts, Filter, Measure
 from model.prove.any_size.search.phrases import is_local, uids
-from model.prove.any_size.search.samples import Scope
+from model.prove.any_size.search.samples import BoundSymbols
 from model.prove.any_size.search.waiting_steps import Bits, count_of, somewhere
 from model.results.argument import Deduction, Disabling, NamedElement, Order, Settling
 
@@ -40,7 +40,7 @@ class Guess:
 class Guesser:
     """Guesses for ``claim`` that may mention the ``named`` elements."""
 
-    def __init__(self, vocabulary: DeductionParts, claim: Property, named: Scope) -> None:
+    def __init__(self, vocabulary: DeductionParts, claim: Property, named: BoundSymbols) -> None:
         self._vocabulary: Final = vocabulary
         self._steps: Final = vocabulary.steps
         self._claim: Final = claim
@@ -62,7 +62,7 @@ class Guesser:
         yield from self._settlings(left, filters)
         yield from sorted(self._disablings(filters), key=lambda guess: -count_of(guess.excluded & left))
 
-    def _symbols(self, *bodies: Expr) -> Scope:
+    def _symbols(self, *bodies: Expr) -> BoundSymbols:
         named = frozenset(uids(*self._named))
         return elements({symbol.uid: symbol for body in bodies for symbol in free_symbols(body, named)}.values())
 
@@ -136,7 +136,9 @@ class Guesser:
                     yield Guess(Disabling(number, symbols, condition), refuting, somewhere(holds & ~(before & after)))
 
 
-def _falling(left: Bits, measures: Sequence[Measure], filters: Sequence[Filter], given: Scope) -> Iterator[Measure]:
+def _falling(
+    left: Bits, measures: Sequence[Measure], filters: Sequence[Filter], given: BoundSymbols
+) -> Iterator[Measure]:
     """The measures that fall and never rise where a constant filter holds, those with the most evidence first.
 
     A filter is about the measure's elements, or the ``given`` ones. Others mostly exploit the small size.

@@ -17,7 +17,7 @@ from model.parameters.smt.signature import Signature
 from model.parameters.smt.terms import ZERO, either, elements, freshened, key_of, no, op_of, replaced, same
 from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.search.phrases import Phrases, is_timer, opposite
-from model.prove.any_size.search.samples import Scope
+from model.prove.any_size.search.samples import BoundSymbols
 from model.prove.any_size.search.walks import WalkRows
 from model.results.argument import disjuncts
 
@@ -26,8 +26,8 @@ _MAX_ELEMENTS = 2
 
 
 def entry_guards(
-    signature: Signature, steps: Sequence[SymbolicStep], phrases: Phrases, rows: Callable[[Scope], WalkRows]
-) -> Iterator[tuple[Scope, Expr]]:
+    signature: Signature, steps: Sequence[SymbolicStep], phrases: Phrases, rows: Callable[[BoundSymbols], WalkRows]
+) -> Iterator[tuple[BoundSymbols, Expr]]:
     """Lemmas that hold in the ``rows`` for distinct elements."""
     for step in steps:
         for cell, value, guard in _entries(step):
@@ -43,7 +43,7 @@ def entry_guards(
                 yield scope, lemma
 
 
-def _by_sort(symbols: Scope) -> Scope:
+def _by_sort(symbols: BoundSymbols) -> BoundSymbols:
     return tuple(sorted(symbols, key=lambda symbol: type(symbol).__name__))
 
 

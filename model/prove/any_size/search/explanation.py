@@ -4,7 +4,7 @@ For ``used <= quota`` without the right lemma, that may be "not inductive under 
 ``reserved`` is too large. Such a state need not be reachable. It has three forms:
 
 - A `Blocking` is the counterexample to induction as the logic sees it, with only some cells and sums.
-- Its `Failure` has the numbers, which tell the `Refuter` at which sizes to search for a real violation.
+- Its `InductionFailure` has the numbers, which tell the `Refuter` at which sizes to search for a real violation.
 - A `Blocked` is what the user sees. It is *real* if the refuter has found a whole state of a small machine for it.
 
 An `Obstacle` is a reason in words, with advice. A `Support` is one attempt's selection from its candidate lemmas:
@@ -28,7 +28,7 @@ from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.invariant import Candidate
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.diagnosis import missing_built_in
-from model.prove.any_size.search.failures import Blocking, Failure
+from model.prove.any_size.search.failures import Blocking, InductionFailure
 from model.prove.any_size.search.history import History
 from model.prove.any_size.search.obstacles import SIMPLIFY_IT, Obstacle, not_inductive
 from model.prove.any_size.search.refutation import Refuter
@@ -80,7 +80,7 @@ class Explanation:
         neither the budget nor a query that may be too large."""
         supposed = [*self._translation.ends, *(part for part in self._translation.candidates if part.claim == name)]
         for support, step in itertools.islice(self._breaking_steps(name), 1):
-            failure = Failure(step.name, conditions=(), values={}, counts={}, largest={})
+            failure = InductionFailure(step.name, conditions=(), values={}, counts={}, largest={})
             blocked = self._refuter.explained(Blocking(step, {}, failure, name, [*supposed, *_lemmas_of(support)]))
             if blocked.is_real:
                 self._failing_states[name] = blocked

@@ -29,7 +29,7 @@ from model.results.trace import NamedState
 
 
 @dataclass(frozen=True, slots=True)
-class Failure:
+class InductionFailure:
     """``call`` breaks a goal in a state that satisfies ``conditions``.
 
     ``values`` has the distinct values of each open parameter that matters; one for each element may have several.
@@ -51,7 +51,7 @@ class Blocking:
 
     step: SymbolicStep
     state: NamedState
-    failure: Failure
+    failure: InductionFailure
     claim: str | None = None
     assumed: Sequence[Candidate] = ()
 
@@ -89,7 +89,9 @@ def smallest(model: z3.ModelRef, ground: Ground, solve: Callable[..., z3.ModelRe
     return model
 
 
-def failure_of(model: z3.ModelRef, ground: Ground, step: SymbolicStep, arguments: Env, own: Collection[str]) -> Failure:
+def failure_of(
+    model: z3.ModelRef, ground: Ground, step: SymbolicStep, arguments: Env, own: Collection[str]
+) -> InductionFailure:
     """Read ``model``, in which ``step`` has the ``arguments``.
 
     ``own`` has the keys of the cells and counters that the step and its goal mention. They are listed first.
@@ -108,7 +110,7 @@ def failure_of(model: z3.ModelRef, ground: Ground, step: SymbolicStep, arguments
         dict.fromkeys([*state.conditions(own), *state.conditions({*ground.encoder.reads, *ground.encoder.counters})])
     )
     distinct = {name: tuple(sorted(numbers)) for name, numbers in values.items()}
-    return Failure(state.call(step, arguments), conditions, distinct, counts, largest)
+    return InductionFailure(state.call(step, arguments), conditions, distinct, counts, largest)
 
 
 def _number(model: z3.ModelRef, term: Formula) -> int:

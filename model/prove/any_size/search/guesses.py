@@ -21,7 +21,7 @@ from model.prove.any_size.search.clauses import clauses
 from model.prove.any_size.search.entries import entry_guards
 from model.prove.any_size.search.phrases import Phrases, is_local, uids
 from model.prove.any_size.search.relations import Relations
-from model.prove.any_size.search.samples import Samples, Scope
+from model.prove.any_size.search.samples import BoundSymbols, Samples
 from model.prove.any_size.search.walks import WalkRows, walk_randomly
 
 # Of one kind, about one scope. Every guess makes each query larger, and the later ones are rarely needed.
@@ -79,7 +79,7 @@ class Guesses:
             bodies = clauses(conditions, self._rows(scope), length=3)
             yield from self._checked(scope, (body for body in bodies if not is_local(body)))
 
-    def _clauses(self, scope: Scope, length: int) -> Iterator[Candidate]:
+    def _clauses(self, scope: BoundSymbols, length: int) -> Iterator[Candidate]:
         # A quantifier or a sum says what a clause about more elements says, and would displace that.
         tests = [test for test in self._phrases.tests.about(scope) if length == 2 or is_local(test)]
         bodies = clauses([*self._phrases.flags.about(scope), *tests], self._rows(scope), length)
@@ -95,7 +95,7 @@ class Guesses:
             else:
                 yield lemma
 
-    def _checked(self, scope: Scope, bodies: Iterable[Expr]) -> Iterator[Candidate]:
+    def _checked(self, scope: BoundSymbols, bodies: Iterable[Expr]) -> Iterator[Candidate]:
         """``bodies`` were guessed from some of the states, for distinct elements."""
         self._read.signature.deadline.check()
         equal = [same(a, b) for a, b in itertools.combinations(scope, 2) if type(a) is type(b)]
@@ -105,11 +105,11 @@ class Guesses:
             if self.is_plausible(Candidate(scope, body)):
                 yield self._candidate(scope, functools.reduce(either, [*equal, body]))
 
-    def _candidate(self, scope: Scope, body: Expr) -> Candidate:
+    def _candidate(self, scope: BoundSymbols, body: Expr) -> Candidate:
         return Candidate(scope, self._read.sums.normal(body), None, variables_in(body))
 
 
-def guarantees(machine: Machine) -> Iterator[tuple[Scope, Expr]]:
+def guarantees(machine: Machine) -> Iterator[tuple[BoundSymbols, Expr]]:
     """What the language's elements, queues and channels maintain. A mutant may break it, so it is proved too."""
     for view in machine.views:
         variable = view.variables[0]

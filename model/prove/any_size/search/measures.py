@@ -32,7 +32,7 @@ from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.orders import precedes, strictness
 from model.prove.any_size.logic.tails import Tail
 from model.prove.any_size.search.phrases import ExpressionKind, Phrases, is_local, opposite, uids
-from model.prove.any_size.search.samples import Samples, Scope
+from model.prove.any_size.search.samples import BoundSymbols, Samples
 from model.prove.any_size.search.stages import cells_of
 from model.prove.any_size.search.stated_rank import readings
 from model.prove.any_size.search.waiting_steps import Bits, WaitingSteps
@@ -72,18 +72,18 @@ class DeductionParts:
         self.everything: Final = self._filter(TRUE)
         self._measures: Final[dict[str, list[Measure]]] = {}
 
-    def pair(self, sort: type[Sort]) -> Scope:
+    def pair(self, sort: type[Sort]) -> BoundSymbols:
         """The two symbols for arbitrary elements of ``sort``."""
         return self._phrases.scope([sort, sort])
 
-    def _about(self, kind: ExpressionKind, named: Scope, most: int) -> list[Expr]:
+    def _about(self, kind: ExpressionKind, named: BoundSymbols, most: int) -> list[Expr]:
         """The phrases about up to ``most`` arbitrary elements, and then those that mention ``named`` ones too."""
         scopes = [(*scope, *some) for some in ((), named) for scope in self._phrases.scopes(most)]
         return list({key_of(phrase): phrase for scope in scopes for phrase in kind.about(scope)}.values())
 
     # ---- numbers
 
-    def measures(self, named: Scope) -> list[Measure]:
+    def measures(self, named: BoundSymbols) -> list[Measure]:
         """Whether a condition holds, and how far a number is from a limit."""
         numbers = self._about(self._phrases.numbers, named, 2)
         limits = [number for number in numbers if not variables_in(number)]
@@ -133,7 +133,7 @@ class DeductionParts:
         before, after = self.steps.truth(condition)
         return Filter(condition, before, before ^ after)
 
-    def filters(self, named: Scope) -> list[Filter]:
+    def filters(self, named: BoundSymbols) -> list[Filter]:
         """That an element has a flag, is one of the ``named``, or precedes one; a guard's test of the whole state,
         such as that no gang reserves; and the opposites."""
         plain = self._about(self._phrases.flags, named, 1)

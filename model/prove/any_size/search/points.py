@@ -12,7 +12,7 @@ from typing import Final
 
 from model.parameters.points import Build, Point, built, value_of
 from model.parameters.tuples import Lengths, changed, takes_a_number
-from model.prove.any_size.search.failures import Failure
+from model.prove.any_size.search.failures import InductionFailure
 
 _MAX_ELEMENTS: Final = 1_000
 """The explorer's states have about 2,000 bits, and a larger spec takes long to build."""
@@ -47,7 +47,7 @@ class Points:
         fixed = {name: len(given[name]) for name in values if isinstance(self._given[name], tuple)}
         self._lengths: Final[Lengths] = {**fixed, **(lengths or {})}
 
-    def promising(self, failures: Iterable[Failure], thresholds: Sequence[int]) -> Iterator[Point]:
+    def promising(self, failures: Iterable[InductionFailure], thresholds: Sequence[int]) -> Iterator[Point]:
         """Points around ``failures``, and then around ``thresholds``. Some occur twice."""
         for failure in failures:
             yield from self._at_failure(failure)
@@ -62,7 +62,7 @@ class Points:
         yield from self._with_values(dict.fromkeys(self._values, threshold + 1))
         yield from self._with_sizes(threshold + 1)
 
-    def _at_failure(self, failure: Failure) -> Iterator[Point]:
+    def _at_failure(self, failure: InductionFailure) -> Iterator[Point]:
         found = {name: numbers for name, numbers in failure.values.items() if name in self._values}
         values = {name: max(numbers) for name, numbers in found.items()}
         # A run may need more of a value than the step does, to get there or to stay within a limit on the way.
@@ -84,11 +84,11 @@ class Points:
         # A search of that many elements is rarely deep enough. With twice as many, a random walk gets there.
         yield from self._point(values | {name: _twice(size - 1) for name, size in self.sizes_at(failure).items()})
 
-    def sizes_at(self, failure: Failure) -> dict[str, int]:
+    def sizes_at(self, failure: InductionFailure) -> dict[str, int]:
         """Sizes that suffice for the state of ``failure``."""
         return self._sizes_for(failure, Counter(failure.counts) | Counter(failure.largest))
 
-    def _sizes_for(self, failure: Failure, counts: Mapping[str, int]) -> dict[str, int]:
+    def _sizes_for(self, failure: InductionFailure, counts: Mapping[str, int]) -> dict[str, int]:
         """Each element adds at least 1 to a sum, and the step may need one more."""
         return {
             name: max([*(counts.get(sort, 0) + 1 for sort in sorts), *failure.values.get(name, ())])

@@ -36,7 +36,7 @@ from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.phrases import Phrases, is_local, opposite, uids
-from model.prove.any_size.search.samples import Scope
+from model.prove.any_size.search.samples import BoundSymbols
 from model.prove.any_size.search.walks import Array, WalkRows
 from model.prove.any_size.search.weights import signs
 
@@ -60,7 +60,7 @@ _ROUNDING: Final = 1e-5
 class Relations:
     """The guesses about the elements of one ``scope``."""
 
-    def __init__(self, phrases: Phrases, rows: WalkRows, scope: Scope) -> None:
+    def __init__(self, phrases: Phrases, rows: WalkRows, scope: BoundSymbols) -> None:
         self._phrases: Final = phrases
         self._rows: Final = rows
         self._scope: Final = scope

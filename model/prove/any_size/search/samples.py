@@ -23,7 +23,7 @@ from model.prove.any_size.search.evaluation import Evaluator, distinct
 Samples = Sequence[tuple[Machine, Column]]
 """States of some machines: raw values, shape (states, cells)."""
 
-Scope = tuple[Sort, ...]
+BoundSymbols = tuple[Sort, ...]
 
 
 class Rows(NamedTuple):
@@ -38,12 +38,12 @@ class Rows(NamedTuple):
         return self.evaluator.value(expr, self.states, self.elements)
 
 
-def values_in(expr: Expr, scope: Scope, samples: Samples) -> Column:
+def values_in(expr: Expr, scope: BoundSymbols, samples: Samples) -> Column:
     """The values of ``expr`` in all sample states, for all elements of ``scope``."""
     return np.concatenate([rows.values(expr) for rows in _all_rows(scope, samples)])
 
 
-def distinct_rows(exprs: Sequence[Expr], scope: Scope, samples: Samples) -> list[Rows]:
+def distinct_rows(exprs: Sequence[Expr], scope: BoundSymbols, samples: Samples) -> list[Rows]:
     """The rows that differ in ``exprs``. They are few, and say as much as all about what is made of ``exprs``."""
     seen: set[bytes] = set()
     found = []
@@ -57,7 +57,7 @@ def distinct_rows(exprs: Sequence[Expr], scope: Scope, samples: Samples) -> list
     return found
 
 
-def _all_rows(scope: Scope, samples: Samples) -> Iterator[Rows]:
+def _all_rows(scope: BoundSymbols, samples: Samples) -> Iterator[Rows]:
     for machine, states in samples:
         evaluator = Evaluator(machine)
         for positions in itertools.product(*(machine.values(symbol.domain) for symbol in scope)):

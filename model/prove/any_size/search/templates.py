@@ -36,7 +36,7 @@ from model.parameters.smt.terms import (
     plus,
     same,
 )
-from model.prove.any_size.search.samples import Samples, Scope, distinct_rows
+from model.prove.any_size.search.samples import BoundSymbols, Samples, distinct_rows
 from model.prove.any_size.search.vocabulary import MAX_ATOMS, Vocabulary, exactly, within
 
 _MAX_COVER: Final = 4
@@ -47,7 +47,7 @@ is pending, parked, placed or leaving."""
 class Templates:
     """Fills the templates with the expressions of ``vocabulary`` that are about the elements of ``scope``."""
 
-    def __init__(self, vocabulary: Vocabulary, scope: Scope, samples: Samples) -> None:
+    def __init__(self, vocabulary: Vocabulary, scope: BoundSymbols, samples: Samples) -> None:
         self._vocabulary: Final = vocabulary
         self._scope: Final = scope
         kinds = (vocabulary.atoms, vocabulary.terms, vocabulary.members, vocabulary.flags, vocabulary.parameters)

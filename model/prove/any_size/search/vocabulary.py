@@ -35,14 +35,14 @@ from model.parameters.smt.terms import (
 )
 from model.prove.any_size.logic.linear import Linear, linear
 from model.prove.any_size.logic.sums import ghost
-from model.prove.any_size.search.samples import Scope
+from model.prove.any_size.search.samples import BoundSymbols
 
 MAX_ATOMS: Final = 12
 """The most atoms in one term, and the most that are used for one scope. Each pair of them gives two more terms."""
 _MAX_SYMBOLS: Final = 3
 """In one scope. A guess is evaluated for each choice of its elements."""
 
-ByScope = dict[Scope, dict[str, Expr]]
+ByScope = dict[BoundSymbols, dict[str, Expr]]
 """Expressions by their scope, and then by their key."""
 
 
@@ -143,17 +143,17 @@ class Vocabulary:
         return self._symbols[sort, number]
 
     @property
-    def scopes(self) -> list[Scope]:
+    def scopes(self) -> list[BoundSymbols]:
         """All scopes, including the empty one."""
         return list(dict.fromkeys([(), *self.atoms, *self.terms, *self.members, *self.flags]))
 
 
-def exactly(kind: ByScope, scope: Scope) -> list[Expr]:
+def exactly(kind: ByScope, scope: BoundSymbols) -> list[Expr]:
     """The expressions of one ``kind`` that are about just the elements of ``scope``."""
     return list(kind.get(scope, {}).values())
 
 
-def within(kind: ByScope, scope: Scope) -> list[Expr]:
+def within(kind: ByScope, scope: BoundSymbols) -> list[Expr]:
     """The expressions of one ``kind`` that are about all, some or none of the elements of ``scope``."""
     return [expr for own, found in kind.items() if set(own) <= set(scope) for expr in found.values()]
 

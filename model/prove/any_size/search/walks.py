@@ -27,7 +27,7 @@ from model.prove.any_size.logic.effects import SymbolicStep
 from model.prove.any_size.logic.termwise import size_facts
 from model.prove.any_size.search.budget import CHECKS_PER_RANDOM_STEP, charge_evaluation
 from model.prove.any_size.search.evaluation import distinct
-from model.prove.any_size.search.samples import Samples, Scope
+from model.prove.any_size.search.samples import BoundSymbols, Samples
 from model.prove.any_size.search.weights import large_numbers
 
 Array = NDArray[Any]
@@ -95,7 +95,7 @@ class States:
 class WalkRows:
     """The ``states``, each with distinct random elements for ``scope``."""
 
-    def __init__(self, states: Sequence[States], scope: Scope) -> None:
+    def __init__(self, states: Sequence[States], scope: BoundSymbols) -> None:
         random = np.random.default_rng(0)
         self.scope: Final = scope
         self._parts: Final[list[tuple[States, dict[int, Array]]]] = []

@@ -22,7 +22,7 @@ from specs.yunikorn.conformance.logs.event_stream import (
     Change,
     Detail,
     Event,
-    Subject,
+    ObjectKind,
 )
 
 BEYOND: Final = "timers, gang sizes and the shim"
@@ -90,14 +90,14 @@ class _Ledger:
         self._on_node: dict[str, _Pod] = {}
         self._keys: dict[str, set[str]] = {}
         self._whole_nodes: set[str] = set()
-        self._limits: dict[tuple[Subject, str], Mapping[str, int]] = {}
-        self._used: dict[tuple[Subject, str], Counter[str]] = {}
-        self._resizable: dict[tuple[Subject, str], Counter[str]] = {}
+        self._limits: dict[tuple[ObjectKind, str], Mapping[str, int]] = {}
+        self._used: dict[tuple[ObjectKind, str], Counter[str]] = {}
+        self._resizable: dict[tuple[ObjectKind, str], Counter[str]] = {}
 
     def add(self, event: Event) -> None:
         name, key = event.subject, event.key
         match event.type, event.change, event.detail:
-            case Subject.APP, Change.ADD, Detail.NEW:
+            case ObjectKind.APP, Change.ADD, Detail.NEW:
                 earlier = self.applications.get(name)
                 # The records of a rejected duplicate mix with those of the live application.
                 is_alone = earlier is None or earlier.has_left or earlier.state == "REJECTED"
@@ -109,36 +109,40 @@ class _Ledger:
                         self._charge_queues(earlier, pod, -1)
             # The ID may also belong to an application that is older than the log: a live one, of which this is a
             # duplicate, or one that ended three days ago.
-            case Subject.APP, Change.SET, Detail.REJECTED if not self._is_from_start:
+            case ObjectKind.APP, Change.SET, Detail.REJECTED if not self._is_from_start:
                 self._reused.add(name)
                 known = self.applications.setdefault(name, _Application(False))
                 expect(not known.is_whole or known.state == "NEW", f"no rejection after {known.state.title()}")
                 known.is_whole, known.state = False, ""
-            case Subject.APP, Change.SET, Detail.EXPIRED if not self._is_from_start:
+            case ObjectKind.APP, Change.SET, Detail.EXPIRED if not self._is_from_start:
                 pass
-            case Subject.APP, _, _:
+            case ObjectKind.APP, _, _:
                 expect(name in self.applications or not self._is_from_start, "the record of a new application first")
                 self._application(self.applications.setdefault(name, _Application(False)), event)
-            case Subject.QUEUE, Change.ADD, Detail.QUEUE_APP if key in self.applications:
+            case ObjectKind.QUEUE, Change.ADD, Detail.QUEUE_APP if key in self.applications:
                 self.applications[key].queue = name
-            case Subject.QUEUE, Change.SET, Detail.QUEUE_MAX if name != "root":  # the root's record has the old value
-                self._limits[Subject.QUEUE, name] = event.resources if any(event.resources.values()) else {}
+            case ObjectKind.QUEUE, Change.SET, Detail.QUEUE_MAX if (
+                name != "root"
+            ):  # the root's record has the old value
+                self._limits[ObjectKind.QUEUE, name] = event.resources if any(event.resources.values()) else {}
                 self._deciding = ""
-            case Subject.QUEUE, Change.ADD | Change.REMOVE, _ if not key:  # a dynamic queue comes back without limits
-                self._limits.pop((Subject.QUEUE, name), None)
-            case Subject.NODE, Change.SET, Detail.CAPACITY:
-                self._limits[Subject.NODE, name] = event.resources
+            case ObjectKind.QUEUE, Change.ADD | Change.REMOVE, _ if (
+                not key
+            ):  # a dynamic queue comes back without limits
+                self._limits.pop((ObjectKind.QUEUE, name), None)
+            case ObjectKind.NODE, Change.SET, Detail.CAPACITY:
+                self._limits[ObjectKind.NODE, name] = event.resources
             # The core writes the same record for a duplicate that it rejects.
-            case Subject.NODE, Change.ADD, Detail.NONE if name in self._removed_at or name not in self._whole_nodes:
-                self._limits[Subject.NODE, name] = event.resources
+            case ObjectKind.NODE, Change.ADD, Detail.NONE if name in self._removed_at or name not in self._whole_nodes:
+                self._limits[ObjectKind.NODE, name] = event.resources
                 self._whole_nodes.add(name)
                 self._removed_at.pop(name, None)
-            case Subject.NODE, Change.REMOVE, Detail.DECOMMISSION:
+            case ObjectKind.NODE, Change.REMOVE, Detail.DECOMMISSION:
                 self._removed_at[name] = event.nanoseconds
                 for each in list(self._keys.get(name, ())):
                     self._take_off(each)
                     self._orphans.add(each)
-            case Subject.NODE, Change.ADD, Detail.ON_NODE:
+            case ObjectKind.NODE, Change.ADD, Detail.ON_NODE:
                 expect(key not in self._on_node, "a pod that is on no node yet")
                 if name in self._removed_at:
                     is_race = 0 < event.nanoseconds < self._removed_at[name] + _CYCLE_NANOSECONDS
@@ -149,7 +153,7 @@ class _Ledger:
                     app.placing = key
                 self._deciding = key if app else self._deciding
                 self._put_on(name, event, is_scheduled=app is not None)
-            case Subject.NODE, Change.REMOVE, Detail.ON_NODE:
+            case ObjectKind.NODE, Change.REMOVE, Detail.ON_NODE:
                 expect(key not in self._allocated, "the release of the pod by its application first")
                 is_known = name in self._whole_nodes and key not in self._orphans
                 expect(self._take_off(key) == name or not is_known, "a pod that is on this node")
@@ -229,21 +233,21 @@ class _Ledger:
     def _put_on(self, node: str, event: Event, is_scheduled: bool) -> None:
         pod = self._on_node[event.key] = _Pod(event.resources, event.key in self._placeholders, node)
         self._keys.setdefault(node, set()).add(event.key)
-        self._charge((Subject.NODE, node), pod, 1, event if is_scheduled else None)
+        self._charge((ObjectKind.NODE, node), pod, 1, event if is_scheduled else None)
 
     def _take_off(self, key: str) -> str:
         pod = self._on_node.pop(key, _Pod())
         self._keys.get(pod.node, set()).discard(key)
-        self._charge((Subject.NODE, pod.node), pod, -1)
+        self._charge((ObjectKind.NODE, pod.node), pod, -1)
         return pod.node
 
     def _charge_queues(self, app: _Application, pod: _Pod, sign: int, scheduled: Event | None = None) -> None:
         queue = app.queue
         while queue:
-            self._charge((Subject.QUEUE, queue), pod, sign, scheduled)
+            self._charge((ObjectKind.QUEUE, queue), pod, sign, scheduled)
             queue = queue.rpartition(".")[0]
 
-    def _charge(self, owner: tuple[Subject, str], pod: _Pod, sign: int, scheduled: Event | None = None) -> None:
+    def _charge(self, owner: tuple[ObjectKind, str], pod: _Pod, sign: int, scheduled: Event | None = None) -> None:
         """Update a sum. Check it only for a ``scheduled`` pod: recovered and foreign pods may exceed a limit."""
         used, limit = self._used.setdefault(owner, Counter()), self._limits.get(owner, {})
         resizable = self._resizable.setdefault(owner, Counter())
@@ -251,7 +255,7 @@ class _Ledger:
             others = resizable[name]
             used[name] += sign * amount
             resizable[name] += sign * amount * (name in _RESIZABLE and not pod.is_placeholder)
-            most = limit.get(name, 0 if limit and owner[0] == Subject.NODE else None)  # only a queue may omit a type
+            most = limit.get(name, 0 if limit and owner[0] == ObjectKind.NODE else None)  # only a queue may omit a type
             if scheduled and amount and most is not None and used[name] > most:
                 expect(used[name] - others <= most, f"at most {most} of {name} in use on {owner[1]}, not {used[name]}")
                 self._excesses.setdefault(
@@ -270,7 +274,7 @@ def _placeholders(stream: Sequence[Event | str]) -> set[str]:
     for event in stream:
         if isinstance(event, str):
             states.clear()
-        elif event.type == Subject.APP:
+        elif event.type == ObjectKind.APP:
             if event.detail in STATES or event.detail in (Detail.NEW, Detail.STARTING, Detail.REPLACED):
                 states[event.subject] = STATES.get(event.detail, "")
             is_reserving = event.detail == Detail.ALLOCATION and states.get(event.subject) == "ACCEPTED"
@@ -325,7 +329,7 @@ def _audit(stream: Sequence[Event | str]) -> tuple[Conformance, tuple[str, ...]]
                 found = replace(found, ending=Ending.UNKNOWN, divergence=None, budget=reason)
             return found, ()
         may_be_incomplete = event.follows_burst
-        if event.type == Subject.APP and (app := ledger.applications.get(event.subject)):
+        if event.type == ObjectKind.APP and (app := ledger.applications.get(event.subject)):
             if not app.is_whole:
                 partial.add(event.subject)
             if not may_be_incomplete and (violated := _violated(app, event)):

@@ -18,7 +18,7 @@ from model.conform.stream import values
 from model.results.errors import FileError
 
 
-class Subject(enum.IntEnum):
+class ObjectKind(enum.IntEnum):
     """The types of record that are read."""
 
     APP = 2
@@ -72,7 +72,7 @@ STATES: Final = {
 }
 ASK_REMOVALS: Final = (100, 102)
 ALLOCATION_REMOVALS: Final = (500, 501, 502, 503, 504)
-_SUBJECTS: Final = frozenset(Subject)
+_SUBJECTS: Final = frozenset(ObjectKind)
 _CHANNEL: Final = 100_000
 """The core drops an event, which gets no ID, if this many wait to be stored. Those precede the loss in the log."""
 _SLOWEST_STORE: Final = 20_000
@@ -99,10 +99,10 @@ class Event:
     @property
     def is_first(self) -> bool:
         """Whether this is the creation of the root queue, with which a core starts."""
-        return (self.type, self.change, self.subject, self.key) == (Subject.QUEUE, Change.ADD, "root", "")
+        return (self.type, self.change, self.subject, self.key) == (ObjectKind.QUEUE, Change.ADD, "root", "")
 
     def __str__(self) -> str:
-        kind = Subject(self.type).name
+        kind = ObjectKind(self.type).name
         change = {each.value: each.name for each in Change}.get(self.change, str(self.change))
         state = f" {STATES[self.detail]}" if self.detail in STATES else ""
         return f"{kind} {change} {self.detail}{state} {self.subject} {self.key}".rstrip()
@@ -198,7 +198,7 @@ def _without_repeats(pages: Sequence[_Page]) -> Iterator[_Page]:
 def _may_start_late(pages: Sequence[_Page]) -> bool:
     """Whether enough records to fill the channel may precede the pages."""
     first, ids = pages[0].records[0], pages[-1].ids
-    is_first = first.get("type", int) == Subject.QUEUE and _event(first).is_first
+    is_first = first.get("type", int) == ObjectKind.QUEUE and _event(first).is_first
     return not is_first and (ids is None or ids.stop > _CHANNEL)
 
 

@@ -24,7 +24,7 @@ from specs.yunikorn.conformance.logs.event_stream import (
     Change,
     Detail,
     Event,
-    Subject,
+    ObjectKind,
     parse,
 )
 from specs.yunikorn.current.state import Member
@@ -64,11 +64,11 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     told = list(parse("".join(lines), name))
     unproven = unproven_sums(told)
     plain = _plain(each for each in told if isinstance(each, Event)) if machine.parameters["size"] > 1 else set()
-    told = [each for each in told if isinstance(each, str) or each.type != Subject.APP or each.subject not in plain]
+    told = [each for each in told if isinstance(each, str) or each.type != ObjectKind.APP or each.subject not in plain]
     nodes: dict[str, str] = {}
     for event in told:
         if isinstance(event, Event) and (event.type, event.change, event.detail) == (
-            Subject.NODE,
+            ObjectKind.NODE,
             Change.ADD,
             Detail.ON_NODE,
         ):
@@ -100,7 +100,7 @@ def _plain(events: Iterable[Event]) -> set[str]:
     """Return the applications that run with their first allocation and show no sign of a placeholder."""
     fresh: set[str] = set()
     plain: set[str] = set()
-    for event in (each for each in events if each.type == Subject.APP):
+    for event in (each for each in events if each.type == ObjectKind.APP):
         if event.detail == Detail.NEW:
             fresh.add(event.subject)
         elif event.detail == Detail.ALLOCATION:
@@ -119,7 +119,7 @@ def _records(told: Iterable[Event | str], nodes: Mapping[str, str], members: tup
         if isinstance(event, str):
             whole = False
             yield Record(event, gap=True)
-        elif event.type == Subject.APP:
+        elif event.type == ObjectKind.APP:
             state = _state(event, nodes, applications.setdefault(event.subject, _Application(members)))
             if state:
                 new = whole and (

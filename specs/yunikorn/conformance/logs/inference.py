@@ -20,7 +20,7 @@ from specs.yunikorn.conformance.logs.event_stream import (
     Change,
     Detail,
     Event,
-    Subject,
+    ObjectKind,
 )
 
 Amounts = Mapping[str, int]
@@ -50,14 +50,14 @@ def of_events(
     refuse(len(events) < len(stream), "gaps")
     by_app: dict[str, list[Event]] = {}
     for event in events:
-        if event.type == Subject.APP and event.subject not in plain:
+        if event.type == ObjectKind.APP and event.subject not in plain:
             by_app.setdefault(event.subject, []).append(event)
     refuse(len(by_app) > _MAX_APPS, f"more than {_MAX_APPS} gangs", given, "apps")
     faults: Counter[str] = Counter()
     gangs = [_gang_of_events(own, faults, given) for own in by_app.values()]
     refuse(plain and any(gang.size == 1 for gang in gangs), "gangs of one beside plain applications", given, "size")
     keys = {event.key for own in by_app.values() for event in own}
-    nodes = {e.subject for e in events if e.type == Subject.NODE and e.detail == Detail.ON_NODE and e.key in keys}
+    nodes = {e.subject for e in events if e.type == ObjectKind.NODE and e.detail == Detail.ON_NODE and e.key in keys}
     faults["node_removals"] = _node_removals(events, nodes)
     refuse(faults["node_removals"] and _returns(events, nodes), "a node that is removed and added again")
     found = _sizes(gangs, len(nodes), given) | +faults
@@ -74,7 +74,7 @@ def _node_removals(events: Sequence[Event], nodes: Collection[str]) -> int:
 
 def _returns(events: Iterable[Event], nodes: Collection[str]) -> bool:
     removed = set()
-    for event in (each for each in events if each.type == Subject.NODE and each.subject in nodes):
+    for event in (each for each in events if each.type == ObjectKind.NODE and each.subject in nodes):
         if event.detail == Detail.DECOMMISSION:
             removed.add(event.subject)
         elif event.detail == Detail.ON_NODE and event.change == Change.ADD and event.subject in removed:

@@ -16,7 +16,7 @@ from model.language import Machine
 from model.results.trace import NamedState, Value
 from model.semantics import State
 from specs._support.walking import Call, Divergence, walked
-from specs.kubernetes.conformance.binding import Subject
+from specs.kubernetes.conformance.binding import Setup
 from tests.helpers.specs.replayers.replaying import Excused
 
 
@@ -158,7 +158,7 @@ class CycleReplayer[C: Code]:
         }
 
 
-class KubernetesReplayer(CycleReplayer[Subject]):
+class KubernetesReplayer(CycleReplayer[Setup]):
     """The scheduler does not report a failed preemption, so any steps are accepted for one that ends in failure."""
 
     excuses: ClassVar[Mapping[str, str]] = {
@@ -176,7 +176,7 @@ class KubernetesReplayer(CycleReplayer[Subject]):
     hidden: ClassVar[frozenset[str]] = frozenset(("proposed", "todo", "candidate", "snapshot", "memory_snapshot"))
 
     def __init__(self, machine: Machine) -> None:
-        code = Subject(machine)
+        code = Setup(machine)
         super().__init__(machine, code, {f"queue[{g}]": ("pre_enqueue", (g,)) for g in code.groups})
 
     def told(self, cycle: tuple[Call, ...], calls: Sequence[Call]) -> tuple[Call, ...]:
@@ -186,7 +186,7 @@ class KubernetesReplayer(CycleReplayer[Subject]):
             return cycle
         return (*cycle[:last], *(call for call in cycle[-1:] if call[0] in self.ends))
 
-    def refused(self, subject: Rerun[Subject], call: Call) -> Excused:
+    def refused(self, subject: Rerun[Setup], call: Call) -> Excused:
         """Excuse a call if the scheduler pops another root, or a pod cannot mismatch."""
         name, arguments = call
         if name in ("pop", "reject_invalid"):
@@ -202,16 +202,16 @@ class KubernetesReplayer(CycleReplayer[Subject]):
             return Excused("alone")
         return super().refused(subject, call)
 
-    def is_done_already(self, subject: Rerun[Subject], call: Call, before: NamedState) -> bool:
+    def is_done_already(self, subject: Rerun[Setup], call: Call, before: NamedState) -> bool:
         """A mismatched pod leaves with the rest of its finished group."""
         return call[0] == "replace_misfit" and before[f"done[{call[1][0]}]"] is True
 
-    def observed(self, subject: Rerun[Subject], shown: NamedState) -> Mapping[str, Value]:
+    def observed(self, subject: Rerun[Setup], shown: NamedState) -> Mapping[str, Value]:
         """Omit the mismatch of a finished group."""
         done = {f"misfit[{g}]" for g in subject.code.groups if shown[f"done[{g}]"] is True}
         return {cell: value for cell, value in super().observed(subject, shown).items() if cell not in done}
 
-    def key(self, subject: Rerun[Subject]) -> Hashable:
+    def key(self, subject: Rerun[Setup]) -> Hashable:
         """Pods differ only in their nominated nodes. The queue's order matters."""
         return subject.is_late, *subject.code.key()
 

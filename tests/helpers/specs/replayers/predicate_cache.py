@@ -14,7 +14,7 @@ from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from reference.schedulers.volcano.ties import Ties
 from specs._support.walking import Call, Divergence
-from specs.predicate_cache.conformance.binding import Subject, _template, call_of, observed
+from specs.predicate_cache.conformance.binding import Setup, _template, call_of, observed
 from tests.helpers.specs.sessions import SessionPoint, lead
 
 
@@ -58,7 +58,7 @@ class SpecReplayer:
     code = "reference"
     excuses: Mapping[str, str] = MappingProxyType({})
 
-    def __init__(self, subject: Subject) -> None:
+    def __init__(self, subject: Setup) -> None:
         self.subject = replace(subject, configuration=replace(subject.configuration, index=False))
 
     def start(self) -> Point:

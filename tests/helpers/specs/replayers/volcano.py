@@ -15,7 +15,7 @@ from reference.schedulers.volcano.scheduler import Scheduler
 from reference.schedulers.volcano.statement import SessionStep, SessionStepKind
 from reference.schedulers.volcano.ties import Ties
 from specs._support.walking import Call, Divergence
-from specs.volcano.conformance.binding import Place, SessionReader, Subject, job_name, observed
+from specs.volcano.conformance.binding import Place, SessionReader, Setup, job_name, observed
 from tests.helpers.specs.sessions import SessionPoint, lead
 
 
@@ -48,7 +48,7 @@ class SpecReplayer:
     code = "reference"
     excuses: Mapping[str, str] = MappingProxyType({})
 
-    def __init__(self, subject: Subject) -> None:
+    def __init__(self, subject: Setup) -> None:
         self.subject = subject
 
     def start(self) -> Point:
