@@ -82,7 +82,7 @@ _MAX_SOUGHT_BETTER: Final = 5
 
 @dataclass(frozen=True, slots=True)
 class BothOpened:
-    """The `Opening` of a box for both specs."""
+    """The result of `open_box` for both specs."""
 
     old: Opened
     new: Opened

@@ -104,14 +104,14 @@ def _places(frame: FrameType, count: int) -> list[int]:
 def instructions(code: CodeType) -> dict[int, StackInstruction]:
     """Return each reachable instruction by its offset, and by that of its prefix, for which a tracer is called too."""
     listing = dis.Bytecode(code)
-    instructions = list(listing)
-    index_at = {instruction.offset: index for index, instruction in enumerate(instructions)}
+    in_order = list(listing)
+    index_at = {instruction.offset: index for index, instruction in enumerate(in_order)}
     handlers = listing.exception_entries  # type: ignore[attr-defined]
     pending = [(0, 0), *((index_at[entry.target], entry.depth + entry.lasti + 1) for entry in handlers)]
     found: dict[int, StackInstruction] = {}
     while pending:
         index, height = pending.pop()
-        instruction = instructions[index]
+        instruction = in_order[index]
         if instruction.offset in found:
             assert found[instruction.offset].height == height
             continue
@@ -122,7 +122,7 @@ def instructions(code: CodeType) -> dict[int, StackInstruction]:
             following.append((index_at[instruction.argval], height + jump_effect))
         if not instruction.opname.startswith(_NEVER_FALL_THROUGH):
             following.append((index + 1, height + effect))
-        successors = tuple(instructions[successor].offset for successor, _ in following)
+        successors = tuple(in_order[successor].offset for successor, _ in following)
         found[instruction.offset] = StackInstruction(instruction.opname, instruction.argval, height, effect, successors)
         pending += following
     for offset in sorted(found, reverse=True):

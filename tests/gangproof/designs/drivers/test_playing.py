@@ -104,6 +104,24 @@ def test_each_json_with_a_trace_can_be_played(command, capsys):
     assert (result.outcome, result.parameters["counts_launching"]) == ("violated", False)
 
 
+@pytest.mark.parametrize(("form", "title"), [("json", "about"), ("itf", "description")])
+def test_a_trace_names_its_property_in_a_field_or_else_in_its_title(form, title, capsys):
+    spec = "tests.helpers.gangproof.quota:quota_spec"
+    assert run(["check", spec, "counts_launching=false", "quota=3", "--trace-format", form]) == 1
+    trace = json.loads(capsys.readouterr().out)
+    header = trace.get("#meta", trace)
+
+    def sought():
+        Path("flaw.json").write_text(json.dumps(trace))
+        return play(Flawed, "flaw.json").sought
+
+    original, header[title] = header[title], "my trace, from Monday: it fails"
+    assert sought() == "quota_holds"
+    header[title] = original
+    del header["property"]  # as up to release 0.13.0
+    assert sought() == "quota_holds"
+
+
 def test_a_difference_can_be_played():
     change = gangproof.diff(quota_spec, quota_spec, new_parameters={"counts_launching": False})
     assert play(Flawed, change).outcome == "violated"
