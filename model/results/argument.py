@@ -98,7 +98,7 @@ class Disabling:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class NamedElement:
+class ElementNaming:
     """One ``element`` stays the first in ``order`` that has the ``condition``."""
 
     element: Sort
@@ -106,9 +106,9 @@ class NamedElement:
     order: Order
 
 
-Deduction = Settling | Stopping | Disabling | NamedElement
+Deduction = Settling | Stopping | Disabling | ElementNaming
 """What holds from some point on, in a fair run that violates a liveness property. It may mention the property's
-parameters, and the element of each earlier `NamedElement`."""
+parameters, and the element of each earlier `ElementNaming`."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)

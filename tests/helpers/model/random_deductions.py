@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from model.language import Ite, Machine, Op, Read
 from model.language.terms.types import BOOL
 from model.parameters.smt.terms import ONE, TRUE, ZERO, minus, no, replaced, same
-from model.results.argument import Deduction, Disabling, NamedElement, Order, Settling, Stopping
+from model.results.argument import Deduction, Disabling, ElementNaming, Order, Settling, Stopping
 from model.semantics import Semantics, liveness
 from tests.helpers.model.breadth_first import components, fair_states
 from tests.helpers.model.stuck_specs import compiled
@@ -74,7 +74,7 @@ def cases(seed: int, count: int = 25) -> Iterator[Case]:
         if all(extended) and rng.random() < 0.2:
             earlier += (deduction,)
             envs = list(itertools.chain.from_iterable(extended))
-            named += (deduction.element,) if isinstance(deduction, NamedElement) else ()
+            named += (deduction.element,) if isinstance(deduction, ElementNaming) else ()
 
 
 def environments(symbols) -> list[dict[int, int]]:
@@ -132,11 +132,11 @@ def _order(machine: Machine, rng: random.Random) -> Order:
 def _deduction(machine: Machine, named, rng: random.Random) -> Deduction:
     (sort,) = machine.sorts
     element = sort("element")
-    rule = rng.choices([Settling, Stopping, Disabling, NamedElement], [4, 1, 4, 2])[0]
+    rule = rng.choices([Settling, Stopping, Disabling, ElementNaming], [4, 1, 4, 2])[0]
     if rule is Stopping:
         return Stopping(rng.choice(machine.actions).name)
-    if rule is NamedElement:
-        return NamedElement(element, _condition(machine, [element, element, *named], rng), _order(machine, rng))
+    if rule is ElementNaming:
+        return ElementNaming(element, _condition(machine, [element, element, *named], rng), _order(machine, rng))
     if rule is Settling:
         measures = tuple(_number(machine, [*[element] * 4, *named], rng) for _ in range(rng.choice([1, 1, 2])))
         return Settling((element,), measures, _order(machine, rng) if rng.random() < 0.8 else None)
@@ -155,7 +155,7 @@ def _where_true(deduction: Deduction, loop: Loop, env: dict[int, int]) -> list[d
             is_true = all(_is_constant_and_natural(measure, loop, env | own) for measure, own in pairs)
         case Disabling():
             is_true = not any(_is_enabled(deduction, loop, state, env) for state in loop.states)
-        case NamedElement(element):
+        case ElementNaming(element):
             firsts = set.intersection(*(_firsts(deduction, loop, state, env) for state in loop.states))
             return [env | {element.uid: first} for first in firsts]
     return [env] if is_true else []
@@ -178,7 +178,7 @@ def _is_enabled(disabling: Disabling, loop: Loop, state, env) -> bool:
     return False
 
 
-def _firsts(naming: NamedElement, loop: Loop, state, env) -> set[int]:
+def _firsts(naming: ElementNaming, loop: Loop, state, env) -> set[int]:
     evaluate = loop.semantics.evaluate
     order = naming.order
     having = {job for job in range(2) if evaluate(naming.condition, state, env | {naming.element.uid: job})}

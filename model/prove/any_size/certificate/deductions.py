@@ -9,7 +9,7 @@ from typing import Final
 from model.language import Const, Machine, Property, Sort, Symbol
 from model.language.terms.types import INT
 from model.prove.any_size.certificate.notation import Notation, NotationError
-from model.results.argument import Deduction, Disabling, NamedElement, Order, Settling, Stopping
+from model.results.argument import Deduction, Disabling, ElementNaming, Order, Settling, Stopping
 
 _RULES: Final = (":settling", ":stopping", ":disabling", ":naming")
 KEYS: Final = (*_RULES, ":measure", ":where", ":along")
@@ -30,10 +30,10 @@ def deduction_entries(
             case Disabling(fairness, symbols, selected):
                 yield ":disabling", str(fairness)
                 yield ":where", notation.text(selected, (*named, *symbols))
-            case NamedElement(element, condition):
+            case ElementNaming(element, condition):
                 yield ":naming", type(element).__name__
                 yield ":where", notation.text(condition, (*named, element))
-        if isinstance(deduction, Settling | NamedElement) and (order := deduction.order) is not None:
+        if isinstance(deduction, Settling | ElementNaming) and (order := deduction.order) is not None:
             yield ":along", notation.text(order.precedes, (order.earlier, order.later))
 
 
@@ -53,9 +53,9 @@ def with_entry(
             return (*earlier, replace(settling, measures=(*settling.measures, measure)))
         case ":where", [Disabling() as disabling]:
             return (*earlier, replace(disabling, selected=notation.parse(text, free=(*named, *disabling.symbols))))
-        case ":where", [NamedElement() as naming]:
+        case ":where", [ElementNaming() as naming]:
             return (*earlier, replace(naming, condition=notation.parse(text, free=(*named, naming.element))))
-        case ":along", [(Settling(symbols=[element, *_]) | NamedElement(element=element)) as last]:
+        case ":along", [(Settling(symbols=[element, *_]) | ElementNaming(element=element)) as last]:
             pair = (type(element)("earlier"), type(element)("later"))
             return (*earlier, replace(last, order=Order(*pair, notation.parse(text, free=pair))))
     raise NotationError("does not fit the deduction before it")
@@ -66,7 +66,7 @@ def _begun(key: str, text: str, claim: Property, machine: Machine) -> Deduction:
         return Settling(tuple(_sort(name, machine)("element") for name in text.split()), ())
     if key == ":naming":
         sort = _sort(text, machine)
-        return NamedElement(sort("first"), Const(True), Order(sort("earlier"), sort("later"), Const(False)))
+        return ElementNaming(sort("first"), Const(True), Order(sort("earlier"), sort("later"), Const(False)))
     if key == ":stopping":
         if all(action.name != text for action in machine.actions):
             raise NotationError(f"the spec has no action {text:.60}")
@@ -86,4 +86,4 @@ def _sort(name: str, machine: Machine) -> type[Sort]:
 
 
 def _named(claim: Property, deductions: Sequence[Deduction]) -> tuple[Symbol, ...]:
-    return (*claim.parameters, *(deduction.element for deduction in deductions if isinstance(deduction, NamedElement)))
+    return (*claim.parameters, *(deduction.element for deduction in deductions if isinstance(deduction, ElementNaming)))

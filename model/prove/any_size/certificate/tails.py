@@ -15,7 +15,7 @@ from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Term
 from model.prove.any_size.certificate.orders import is_strict, precedes
 from model.prove.any_size.certificate.translation import CertificateTerms, Env, State, bind
-from model.results.argument import Deduction, Disabling, NamedElement, Settling, Stopping
+from model.results.argument import Deduction, Disabling, ElementNaming, Settling, Stopping
 
 Fact = Callable[[State], Term]
 """A fact about a state, or about the step from the current state to that one."""
@@ -58,7 +58,7 @@ class Tail:
                 return list(self._stop(deduction))
             case Disabling():
                 return list(self._disable(deduction))
-            case NamedElement():
+            case ElementNaming():
                 return list(self._name(deduction))
 
     def _settle(self, settling: Settling) -> Iterator[Check]:
@@ -115,7 +115,7 @@ class Tail:
             self.disabled[action.name] = action
             self.live.pop(action.name, None)
 
-    def _name(self, naming: NamedElement) -> Iterator[Check]:
+    def _name(self, naming: ElementNaming) -> Iterator[Check]:
         """Some element has the condition, so in a strict order one is first. The same one must be in all states."""
         order = naming.order
         uid = naming.element.uid

@@ -42,7 +42,7 @@ from model.prove.any_size.logic.consequences import Consequence, Consequences
 from model.prove.any_size.logic.effects import Goal
 from model.prove.any_size.logic.orders import holds_before, parameters_of, precedes, strictness
 from model.prove.any_size.logic.stages import Stuck
-from model.results.argument import Deduction, Disabling, NamedElement, Order, Settling, Stopping
+from model.results.argument import Deduction, Disabling, ElementNaming, Order, Settling, Stopping
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -106,7 +106,7 @@ class Tail:
             case Disabling():
                 self._check_scope(deduction.symbols, [deduction.selected], None)
                 return self._disable(deduction)
-            case NamedElement():
+            case ElementNaming():
                 self._check_scope([deduction.element], [deduction.condition], deduction.order)
                 return self._name(deduction)
 
@@ -174,7 +174,7 @@ class Tail:
         fact = _over("all", disabling.symbols, either(no(selected), is_off))
         return replace(self, facts=(*self.facts, fact)), needed
 
-    def _name(self, naming: NamedElement) -> Result:
+    def _name(self, naming: ElementNaming) -> Result:
         """If some element has a condition, one is first in a strict order. If it stays first, it can have a name.
 
         An example is the head of a queue that nobody leaves.
@@ -208,7 +208,7 @@ class Tail:
         return [self._in_step(action, goal, assumed) for action in self._live() if _affects(action, goal)]
 
 
-def is_first(naming: NamedElement) -> Expr:
+def is_first(naming: ElementNaming) -> Expr:
     """The element of ``naming`` has its condition, and no earlier one does."""
     return both(naming.condition, holds_before(naming.order, naming.element, no(naming.condition)))
 

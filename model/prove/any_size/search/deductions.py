@@ -22,7 +22,7 @@ from model.prove.any_size.search.measures import DeductionParts, Filter, Measure
 from model.prove.any_size.search.phrases import is_local, uids
 from model.prove.any_size.search.samples import BoundSymbols
 from model.prove.any_size.search.waiting_steps import Bits, count_of, somewhere
-from model.results.argument import Deduction, Disabling, NamedElement, Order, Settling
+from model.results.argument import Deduction, Disabling, ElementNaming, Order, Settling
 
 _INDUCTION_ROUNDS: Final = 3
 """Each round assumes less of the earlier elements. Later ones have nothing left to assume."""
@@ -166,12 +166,12 @@ def namings(vocabulary: DeductionParts, sorts: Sequence[type[Sort]], left: Bits)
         element, _ = vocabulary.pair(type(order.later))
         if uids(condition) != uids(element) or not variables_in(condition):
             continue
-        before, after = steps.truth(is_first(NamedElement(element, condition, order)))
+        before, after = steps.truth(is_first(ElementNaming(element, condition, order)))
         refuting = ~somewhere(before) | somewhere(before & ~after)
         if not (refuting & left).any():
             first = type(element)("first")
             steps.name(first, steps.by(element, before))
             yield (
                 first,
-                Guess(NamedElement(first, replaced(condition, {element.uid: first}), order), refuting, steps.none),
+                Guess(ElementNaming(first, replaced(condition, {element.uid: first}), order), refuting, steps.none),
             )

@@ -14,7 +14,7 @@ from model.prove.any_size.search.deductions import Guess, Guesser, namings
 from model.prove.any_size.search.measures import DeductionParts
 from model.prove.any_size.search.samples import Samples
 from model.prove.any_size.search.waiting_steps import Bits
-from model.results.argument import Deduction, NamedElement, Stopping
+from model.results.argument import Deduction, ElementNaming, Stopping
 
 _MAX_NAMINGS: Final = 8
 """Each costs a whole further search."""
@@ -96,7 +96,7 @@ class Planner:
     def _shortened(self, guesses: list[Guess]) -> list[Guess]:
         """Later guesses mention a named element, and the stages often need all disabled actions. So those stay."""
         for guess in reversed(guesses):
-            is_kept = isinstance(guess.deduction, NamedElement) or guess in self._guesser.plain_disablings
+            is_kept = isinstance(guess.deduction, ElementNaming) or guess in self._guesser.plain_disablings
             fewer = [other for other in guesses if other is not guess]
             if not is_kept and self._brings_rest(fewer):
                 guesses = fewer

@@ -25,7 +25,7 @@ from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.weights import Weights
 from model.prove.certificate.check import Answer
 from model.prove.certificate.read import read_certificate
-from model.results.argument import Disabling, NamedElement, Order, Settling, Stopping
+from model.results.argument import Disabling, ElementNaming, Order, Settling, Stopping
 from model.results.verdict import Outcome
 from tests.helpers.model.looping_designs import Job, arrivals, backoff, pairing, preemption
 
@@ -99,7 +99,7 @@ def test_a_deduction_cannot_capture_a_symbol():
         Disabling(0, claim.parameters, TRUE),
         Disabling(0, (), TRUE),
         Settling((), (Read(machine.variables[0], (one,)),)),
-        NamedElement(one, TRUE, Order(earlier, later, same(later, one))),
+        ElementNaming(one, TRUE, Order(earlier, later, same(later, one))),
     ):
         with pytest.raises(AssertionError):
             tail.after(deduction)

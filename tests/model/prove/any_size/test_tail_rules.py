@@ -25,7 +25,7 @@ from tests.helpers.model.structures import Structure
 
 pytestmark = pytest.mark.extended
 
-RULES = {"_settle": "Settling", "_stop": "Stopping", "_disable": "Disabling", "_name": "NamedElement"}
+RULES = {"_settle": "Settling", "_stop": "Stopping", "_disable": "Disabling", "_name": "ElementNaming"}
 
 
 @functools.cache
