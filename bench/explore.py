@@ -4,8 +4,6 @@ Every figure is a whole process, from start to exit. Peers must find the same nu
 installed is skipped. See bench/README.md.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

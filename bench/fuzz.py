@@ -3,8 +3,6 @@
 python bench/fuzz.py [--seeds 10] [--first-seed 0] [--set NAME] [--only TEXT] [--accept [--clusters 3000]]
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import sys

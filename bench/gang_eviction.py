@@ -5,8 +5,6 @@
 PROGRAMS is the directory with Volcano's programs, as for `bench.live`. Each run appends one line to FILE.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections import Counter

@@ -3,8 +3,6 @@
 GANGPROOF_DATA names a folder with ``openb``, ``openb_workloads`` and ``fgd_expected``.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import os

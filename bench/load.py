@@ -7,8 +7,6 @@
 Every figure is of a whole process: the median of its CPU seconds, and its peak memory.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

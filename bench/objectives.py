@@ -3,8 +3,6 @@
 GANGPROOF_DATA=FOLDER python bench/objectives.py [CASE...] [--time-limit SECONDS] [--seed N]
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import random

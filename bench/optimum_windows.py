@@ -6,8 +6,6 @@ The log is cut into equal parts. Of each, the window with the longest waits unde
 Times are CPU seconds of the whole process.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -10,8 +10,6 @@ Each engine stops when it has proved the gap of its case, or with ``--to-the-end
 peers run on our worst seed.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """Seeded clusters for bench/place.py, built from the openb tables or generated at random."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator
 from dataclasses import replace

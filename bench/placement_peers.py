@@ -4,8 +4,6 @@ HiGHS gets an integer per pod class and node, and CP-SAT a boolean per pod and n
 which is an easier problem than ours.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from itertools import accumulate

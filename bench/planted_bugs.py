@@ -3,8 +3,6 @@
 The first group are slips in one first-fit loop. The others are correct schedulers that misread one part of a cluster.
 """
 
-from __future__ import annotations
-
 import struct
 from collections import Counter
 from collections.abc import Callable

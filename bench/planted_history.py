@@ -4,8 +4,6 @@
 """
 
 # ruff: noqa: D101 - the name of a class describes its bug
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace

@@ -10,8 +10,6 @@
 Exits with 1 if a placement fails validation.
 """
 
-from __future__ import annotations
-
 import argparse
 import functools
 import math

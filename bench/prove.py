@@ -7,8 +7,6 @@ The second finds the mutants' traces by bounded search, beside the explorer. Tim
 if a property is not proved, a certificate is not verified, or a time limit is exceeded.
 """
 
-from __future__ import annotations
-
 import argparse
 import math
 import os

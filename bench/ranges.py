@@ -5,8 +5,6 @@ Each row is a process of its own. "chosen" is the command as users run it. The n
 far. The time includes opening the numbers and the plain checks, but not the start of Python.
 """
 
-from __future__ import annotations
-
 import argparse
 import math
 import resource

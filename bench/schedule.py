@@ -6,8 +6,6 @@ If ``make peer-ray`` has installed Ray, or GANGPROOF_RAY names a Python that has
 are the CPU seconds of the decision: the best of ``--repeat`` runs for ours, and one run for Ray.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -7,8 +7,6 @@ Each model is small enough to enumerate. `--shares` gives the bits of a capacity
 numbers, so each size runs in a process of its own. Run this before you raise a limit or the version of OR-Tools.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import random

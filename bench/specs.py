@@ -6,8 +6,6 @@ Each spec runs with its defaults and in the scopes below; ``--large`` adds those
 includes compilation, which is also shown separately.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import time

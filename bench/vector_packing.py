@@ -8,8 +8,6 @@ is a gang of one pod, and a bin is a node. An instance is matched if all items f
 ``--orlib`` solves all of ``orlib_bpp`` (OR-Library) instead, against the best known values in its files.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import json

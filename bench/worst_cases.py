@@ -5,8 +5,6 @@
 It gets the sizes of the items, but neither their counts nor their order.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """`make demo`: the README's uses, shown with public commands. It fails if a verdict is unexpected."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import shutil

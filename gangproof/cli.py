@@ -11,8 +11,6 @@ Each command is a module of ``gangproof/commands``, such as ``check_.py``, and r
 imports it only when it runs, so ``--help`` is immediate.
 """
 
-from __future__ import annotations
-
 import errno
 import gc
 import io

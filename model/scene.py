@@ -14,8 +14,6 @@ mistake of the author's, such as pods on an unknown node. An `Illustration` has 
 A scene has only such facts, and no layout. `model.results.display.strips` draws it.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ A command prints an ``InputError`` as one line, without a traceback, and exits w
 a compiler message, ``FILE:LINE:COLUMN: FIELD: CAUSE``, so that editors can jump to it.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 from dataclasses import dataclass

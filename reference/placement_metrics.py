@@ -8,8 +8,6 @@
 - cost: the total price of the nodes that run a pod.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The solver's result: a placement, its objective values and their bounds."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass

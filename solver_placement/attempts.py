@@ -9,8 +9,6 @@ seconds*, which count operations. Its ``gap`` says how near to the bound a solut
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import math
 
 from ortools.sat.python import cp_model

@@ -5,8 +5,6 @@ variable carries their overflow into the sum of the high parts. Without the carr
 rounded down. With the largest carry, it is the row with all amounts rounded up.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ more pods of a budget than it allows, then one of any ``allowed + 1`` of those m
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import heapq
 import itertools
 import time

@@ -1,8 +1,6 @@
 """The budget of a search, and the means to watch and stop it. Unlike ``engine``, this does not load OR-Tools."""
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

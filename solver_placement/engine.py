@@ -12,8 +12,6 @@ speed. ``attempts.py`` divides a caller's budget between two such searches.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import enum
 import math
 import threading

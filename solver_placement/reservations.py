@@ -1,7 +1,5 @@
 """Applies the quota that a placement reserves and releases to a Kueue cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 

@@ -8,8 +8,6 @@ cannot be split gets no answer.
 `python bench/solver_limits.py` repeats the experiment behind the limits.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Mapping, Sequence
 

@@ -13,8 +13,6 @@ may search several times.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

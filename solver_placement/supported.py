@@ -1,7 +1,5 @@
 """The features of a cluster that the solver models. It refuses a cluster with any other hard rule."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
 

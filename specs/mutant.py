@@ -3,8 +3,6 @@
 A property that no mutant violates may be vacuous. The tests and `gangproof mutants` run every mutant.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any

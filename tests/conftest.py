@@ -1,7 +1,5 @@
 """What all tests share: Hypothesis profiles, the place of large data sets, an installed Ray."""
 
-from __future__ import annotations
-
 import gc
 import json
 import os

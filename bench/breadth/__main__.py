@@ -8,8 +8,6 @@ process that makes the call, and shows the result as a notebook does). Times are
 "?" marks exit status 3, ">" a run that was ended after 60 CPU seconds, and "!" an error. Linux only.
 """
 
-from __future__ import annotations
-
 import argparse
 import ctypes
 import fnmatch

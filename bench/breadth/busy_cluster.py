@@ -1,7 +1,5 @@
 """A GPU cluster under Volcano, shared by teams, with 80 to 95 % of its GPUs in use, as kubectl lists it."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

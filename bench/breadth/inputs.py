@@ -1,7 +1,5 @@
 """Writes the files that the rows read. The specs are a bundled example and three edits, so a seed changes only data."""
 
-from __future__ import annotations
-
 import json
 import math
 import random

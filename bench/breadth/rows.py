@@ -1,7 +1,5 @@
 """The command of each row. The files that they name come from inputs.py, and most outputs go to the folder out."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A counter: one state in each level, which is the worst case for an explorer that works on many states at once."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, require
 
 

@@ -1,7 +1,5 @@
 """The gang model in Promela, written by hand for Spin: one process, one atomic step per action, all claims asserted."""
 
-from __future__ import annotations
-
 
 def promela(apps: int, size: int, nodes: int, capacity: int, quota: int) -> str:
     """The same machine as ``specs.gang``: its reachable states and steps are Spin's stored states and transitions."""

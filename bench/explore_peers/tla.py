@@ -1,7 +1,5 @@
 """The gang model in TLA+ for TLC, written by hand: sums are spelled out, which TLC evaluates fastest."""
 
-from __future__ import annotations
-
 
 def tla(apps: int, size: int, nodes: int, capacity: int, quota: int) -> tuple[str, str]:
     """The module ``Gang`` and its configuration: the same machine as ``specs.gang``, to the state and the step."""

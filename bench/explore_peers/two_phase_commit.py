@@ -1,7 +1,5 @@
 """Two-phase commit, after Gray and Lamport, "Consensus on Transaction Commit". `stateright` has the same model."""
 
-from __future__ import annotations
-
 import enum
 
 from model.language import Expr, Machine, Sort, all_, any_, require

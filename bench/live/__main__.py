@@ -1,7 +1,5 @@
 """Command line of the live test bed: `python -m bench.live --help`."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A small Kubernetes client for the test bed's own API server."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import re

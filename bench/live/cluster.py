@@ -1,7 +1,5 @@
 """A control plane with real controllers and a stand-in kubelet, on which one system is installed."""
 
-from __future__ import annotations
-
 import base64
 import json
 import subprocess

@@ -3,8 +3,6 @@
 In each run, the pods of `web` must leave gpu-0 for `train`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -1,7 +1,5 @@
 """Runs the kubectl commands of the findings' pages, and compares their output with what the pages show."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Applies the first fix of a review as its README.txt says, and checks what the fix promised."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """A stand-in for the kubelets of all nodes. Bound pods run at once, and end when they are told to."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Iterator

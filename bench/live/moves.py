@@ -6,8 +6,6 @@ Set GANGPROOF_KUBERNETES_BIN to a directory with etcd, kubectl and the servers o
 plain Jobs. A cluster counts if the solver finds moves that make room, whether or not steps are found.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

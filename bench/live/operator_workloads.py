@@ -1,7 +1,5 @@
 """The workloads of the operators, as users write them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from random import Random

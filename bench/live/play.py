@@ -1,7 +1,5 @@
 """Plays a situation to its end and records what happened. Nothing here depends on gangproof's answers."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable

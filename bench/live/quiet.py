@@ -1,7 +1,5 @@
 """Measures how long a system has had to act."""
 
-from __future__ import annotations
-
 import os
 import time
 from pathlib import Path

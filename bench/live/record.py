@@ -1,7 +1,5 @@
 """Records situations. Each worker has its own servers, in a network namespace that has only loopback."""
 
-from __future__ import annotations
-
 import fcntl
 import itertools
 import json

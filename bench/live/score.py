@@ -1,7 +1,5 @@
 """Compares the answers of `explain-pending` and `review` about a recorded snapshot with what happened next."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import tempfile

@@ -1,7 +1,5 @@
 """A situation is a small cluster with more work than room. These parts are the same for all Kubernetes systems."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """An interactive shell on a pseudo-terminal. Unlike `sh -e`, it goes on after a failure or Ctrl-C, as a user's does."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

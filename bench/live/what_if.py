@@ -1,7 +1,5 @@
 """Draws a `what-if` question about a running situation, and then does what was asked about."""
 
-from __future__ import annotations
-
 import copy
 import subprocess
 from collections import Counter

@@ -3,8 +3,6 @@
 The site adds the signature, the docstring and the result of every function.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import inspect
 import re

@@ -1,7 +1,5 @@
 """Generates docs/reference/commands.md, the index of the commands. The site adds the help of each."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Draws the pages' Mermaid diagrams with Graphviz, so that the site needs neither scripts nor a network."""
 
-from __future__ import annotations
-
 import itertools
 import re
 

@@ -1,7 +1,5 @@
 """Tests kube-scheduler against the spec `kubernetes`. After each input, it runs until its pods have settled."""
 
-from __future__ import annotations
-
 import itertools
 import random
 

@@ -1,7 +1,5 @@
 """What the driver and the policy both tell the Go program."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """kube-scheduler as a policy: `exec:python policy.py`, or `policy.py:POLICY`, which keeps its process."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from kube import CONFIGURATION, PROGRAM, member, pod_group

@@ -1,7 +1,5 @@
 """Tests Volcano against the spec `volcano`."""
 
-from __future__ import annotations
-
 import itertools
 
 from session import PROGRAM, Step, bindings, member, pod_group, queue, run_session, turns

@@ -1,7 +1,5 @@
 """Volcano as a policy: `exec:python policy.py`, or `policy.py:POLICY`, which keeps its process."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial

@@ -1,7 +1,5 @@
 """Tests Volcano against the spec `predicate_cache`."""
 
-from __future__ import annotations
-
 import random
 
 from session import PROGRAM, bindings, member, pod_group, queue, run_session, turns

@@ -1,7 +1,5 @@
 """Tests Volcano's preempt and reclaim actions against the spec `volcano_reclaim`."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """Runs one real session, and writes Volcano's own objects for it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path

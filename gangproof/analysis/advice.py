@@ -1,7 +1,5 @@
 """The sentences that answer "will waiting help?". This module decides nothing."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Shows by counting that all waiting pods find a node, whichever nodes the scheduler chooses."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from reference.cluster import Cluster, Resources, TaskGroup

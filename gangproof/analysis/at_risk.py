@@ -4,8 +4,6 @@ For example, if the rules allow only pods of a lower priority to be evicted, a p
 a scheduler without such rules, every pod is. Kueue evicts by taking back a gang's *admission*, which is its quota.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from functools import cached_property
 

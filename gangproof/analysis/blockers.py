@@ -1,7 +1,5 @@
 """Finds what keeps a gang from starting, by asking whether it would start without something."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable
 from dataclasses import replace

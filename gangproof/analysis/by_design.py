@@ -9,8 +9,6 @@ not by design. A later gang of a higher priority can evict a part of each, and a
 some of its pods.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.analysis.arrivals import may_run_in_part

@@ -1,7 +1,5 @@
 """The named assumptions under which a gang is proved to start."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass

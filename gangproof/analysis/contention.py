@@ -5,8 +5,6 @@ as Kueue gives a gang quota, before its pods get nodes. For example, two gangs t
 uncontended. Of two that each need the whole quota, neither is.
 """
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from gangproof.analysis.facts import Facts

@@ -1,7 +1,5 @@
 """Describes the bad states that the searches have found. It changes no verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Tells whether a state at rest is a deadlock."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The state in which a step has begun to delete pods. They end one by one, and their replacements come later."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from dataclasses import replace

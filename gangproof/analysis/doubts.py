@@ -1,7 +1,5 @@
 """Why a gang that starts in the model may not start in the cluster, on its own account or on that of another gang."""
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from gangproof.analysis.facts import Facts

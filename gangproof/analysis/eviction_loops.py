@@ -4,8 +4,6 @@ A loop need not violate a check. If it ends when other work does, every gang sta
 get nothing done, so every command names it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple

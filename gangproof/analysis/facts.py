@@ -15,8 +15,6 @@ one run of the scheduler. The subclass `Analysis` adds the searches.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cached_property
 from typing import Final

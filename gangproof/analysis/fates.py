@@ -1,7 +1,5 @@
 """What becomes of each waiting gang: whether it has started in every end of the runs, in some, or in none."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 

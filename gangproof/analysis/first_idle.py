@@ -1,7 +1,5 @@
 """What the scheduler and the controllers can do before any work ends."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

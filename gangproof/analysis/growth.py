@@ -1,7 +1,5 @@
 """The outlook of a gang that has started already, and wants more pods or keeps losing them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Names the workloads that hold what a pending gang lacks."""
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ even when all other work is gone and it is served first, none is ever the first 
 beside them then waits for a timeout, or for ever. A workload that a third one may evict counts as gone.
 """
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from gangproof.analysis.deadlocks import holders

@@ -11,8 +11,6 @@ sentence on why a result may be wrong. The ``against_...`` methods of `Support` 
 `input_doubts` is for one placement, and `doubts_over_time` for a simulation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Puts a question to the searches: likely runs first, then the solver, then every run."""
 
-from __future__ import annotations
-
 import contextlib
 import enum
 from abc import ABC, abstractmethod

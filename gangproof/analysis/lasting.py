@@ -6,8 +6,6 @@ some copies, which comes from ``verify`` like any other.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """What the controllers make of evicted or moved pods."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

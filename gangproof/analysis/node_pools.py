@@ -3,8 +3,6 @@
 No launch is simulated. A pool that may add a fitting node only makes the answer unknown.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Collection, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Caveats for what the placement of one scheduler run does not show, and the transition model does."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping

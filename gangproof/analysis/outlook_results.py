@@ -1,7 +1,5 @@
 """The results of diagnosing pending gangs."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass, field, replace
 from typing import Final

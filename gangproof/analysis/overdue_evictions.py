@@ -5,8 +5,6 @@ two pods and starts. Something that we do not know must protect those pods, so w
 that of a gang which needs the room that the evictions would free.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from typing import Final, Protocol

@@ -5,8 +5,6 @@ small pod goes elsewhere. So such a workload can fail on an emptied cluster, and
 that gets another flavor, or fewer pods, when less quota is free.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """What the caveats of admission policies mean for other gangs, and the conditions that lift them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence, Set
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Smaller models with the same answers: without independent work, and with one action for equal workloads."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """One search for each independent part of a cluster, with the effort that its size allows."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Hashable, Iterator, Sequence

@@ -6,8 +6,6 @@ model or from its ``limit``, and a later call goes on from there. Models yield t
 can have more successors than fit in memory.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Callable, Generator, Hashable, Iterator, Sequence

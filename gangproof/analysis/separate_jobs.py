@@ -8,8 +8,6 @@ For example, two Jobs of 16 GPUs each start in turn on 16 GPUs, so the answer fo
 24 GPUs does not start there, whatever ends.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 

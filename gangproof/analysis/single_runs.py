@@ -9,8 +9,6 @@ the cycles in its ``charged`` blocks, and raises Exhausted when they are used up
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Collection

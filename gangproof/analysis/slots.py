@@ -1,7 +1,5 @@
 """Counts the pods of one task group that fit nodes without other gangs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from reference.cluster import Cluster, Node, TaskGroup

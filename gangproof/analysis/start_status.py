@@ -15,8 +15,6 @@ A *caveat* records something that the input or the model leaves out. `Support` h
 `statuses_in_run` applies this to all gangs of one run of the scheduler, for the commands that do not search.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 A strategy is a sequence of phases. Each phase chooses actions until it returns None, and then the next one takes over.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The strategies that most often leave gangs waiting. The complete search would find the same runs, only later."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator, Sequence
 from random import Random

@@ -4,8 +4,6 @@ Whatever is not modelled arrives as a caveat. Its effects say which answers it p
 names, or for every gang if it names none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Final

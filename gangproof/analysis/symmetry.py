@@ -1,7 +1,5 @@
 """The nodes that can be swapped in a state, so that only the number of a job's ended pods on them matters."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Mapping
 

@@ -1,7 +1,5 @@
 """Follows a run beyond its end, through the timeouts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from gangproof.analysis import strategies

@@ -1,7 +1,5 @@
 """The name, summary and examples of each command. They are here so that ``--help`` need import no command."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

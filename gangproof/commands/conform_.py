@@ -1,7 +1,5 @@
 """The command ``gangproof conform``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -1,7 +1,5 @@
 """The command ``gangproof diff``."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The command ``gangproof example``."""
 
-from __future__ import annotations
-
 import click
 
 from gangproof.inputs.example import example, examples_by_use

@@ -1,7 +1,5 @@
 """The command ``gangproof explain``."""
 
-from __future__ import annotations
-
 import shlex
 from typing import Any
 

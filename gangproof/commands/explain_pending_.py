@@ -1,7 +1,5 @@
 """The command ``gangproof explain-pending``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The command ``gangproof fuzz``."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import shlex

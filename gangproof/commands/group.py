@@ -4,8 +4,6 @@ For example, ``gangproof what-if`` imports what_if_.py, and runs its ``command``
 words a usage error of the Python API for the command line: `time_limit` in its message becomes --time-limit.
 """
 
-from __future__ import annotations
-
 import contextlib
 import importlib
 import re

@@ -4,8 +4,6 @@ click notices a misspelling, but not another word for the same thing. For exampl
 --time-limit SECONDS", if the command has that option.
 """
 
-from __future__ import annotations
-
 import click
 
 from gangproof.commands.catalogue import COMMANDS

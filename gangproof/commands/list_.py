@@ -1,7 +1,5 @@
 """The command ``gangproof list``."""
 
-from __future__ import annotations
-
 import click
 
 import gangproof

@@ -1,7 +1,5 @@
 """Prints errors, warnings and other text that may have a user's words in it."""
 
-from __future__ import annotations
-
 import os
 import sys
 

@@ -1,7 +1,5 @@
 """The command ``gangproof migrate``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """The command ``gangproof mutants``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -1,7 +1,5 @@
 """The command ``gangproof replay``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """The command ``gangproof scenario``."""
 
-from __future__ import annotations
-
 import click
 
 import gangproof

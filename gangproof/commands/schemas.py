@@ -1,7 +1,5 @@
 """Generates ``gangproof/schemas`` from the result types: ``python -m gangproof.commands.schemas``."""
 
-from __future__ import annotations
-
 import inspect
 import json
 import re

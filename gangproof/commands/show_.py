@@ -1,7 +1,5 @@
 """The command ``gangproof show``."""
 
-from __future__ import annotations
-
 import click
 
 import gangproof

@@ -1,7 +1,5 @@
 """The command ``gangproof slice``."""
 
-from __future__ import annotations
-
 import click
 
 import gangproof

@@ -1,7 +1,5 @@
 """The blocks that several answers about a spec share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table

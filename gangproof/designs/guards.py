@@ -1,7 +1,5 @@
 """Why an action is enabled in a state, or blocked, as blocks of a document."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.output.document import Block, Fact, Facts, Lines, Section

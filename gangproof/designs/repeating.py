@@ -1,7 +1,5 @@
 """The commands that an answer suggests: to find a violation again, and to cover every value."""
 
-from __future__ import annotations
-
 import inspect
 import shlex
 from collections.abc import Mapping, Sequence

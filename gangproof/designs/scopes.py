@@ -1,7 +1,5 @@
 """Builds a spec in each of the scopes that it declares, and checks them one after another."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from gangproof.designs.spec_functions import base_of

@@ -1,7 +1,5 @@
 """Leads from a machine back to the function that built it, or to the one that the user must write."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections import ChainMap

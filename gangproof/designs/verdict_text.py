@@ -1,7 +1,5 @@
 """The headline and the remarks of a verdict of `check`. The terminal, the notebook and the page share them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.output.document import Block, Hint

@@ -1,7 +1,5 @@
 """What every answer about a cluster says besides its result."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Accepts a ``Cluster`` as people write it in Python."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import reprlib

@@ -1,8 +1,6 @@
 """A placement as a table, for ``pandas.DataFrame``."""
 
 # float: rows are for plots, and decide nothing
-from __future__ import annotations
-
 from collections import defaultdict
 
 from gangproof.output.rows import Row

@@ -1,7 +1,5 @@
 """Writes a DataFrame or a list of dictionaries as text, so that it gets the units, checks and messages of a file."""
 
-from __future__ import annotations
-
 import csv
 import io
 from collections.abc import Collection, Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Decides which part of an input is a cluster, and which a table of jobs. The readers then take that as given."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Makes a copy of the notebooks self-contained. setup.py also runs this file, so it imports nothing of the project."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

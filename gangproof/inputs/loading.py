@@ -1,7 +1,5 @@
 """Reads the INPUT of the functions that work on a cluster."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

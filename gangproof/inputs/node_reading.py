@@ -1,7 +1,5 @@
 """Reads the argument ``nodes``: groups such as ``8:gpu=8``, a file, or a table in memory."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping, Sequence

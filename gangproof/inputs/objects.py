@@ -6,8 +6,6 @@ Within ``pipes_read_once``, the readers then find that name as if it were a file
 and answers as their file. Each has a line of its own, so a message about ``<objects>:2`` is about the second.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 from collections.abc import Mapping, Sequence

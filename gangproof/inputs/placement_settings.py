@@ -1,7 +1,5 @@
 """The few settings by which each scheduler chooses other nodes or flavors. ``config=+NAME`` adds one to the input."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final

@@ -6,8 +6,6 @@ We write the Node objects that the user would have had to write, so every reader
 Each has its hostname as a label, like a real one, and calls its GPUs what the queues call them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The input as each policy of a comparison sees it: with its own scheduler's settings, or those of ``config=FILE``."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Mapping

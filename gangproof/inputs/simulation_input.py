@@ -1,7 +1,5 @@
 """Reads the cluster, the trace and the settings of a simulation, once for all its policies and seeds."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

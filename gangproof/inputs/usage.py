@@ -1,7 +1,5 @@
 """Sums the requested and allocated resources of each namespace in each queue."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from dataclasses import dataclass
 

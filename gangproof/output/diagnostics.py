@@ -4,8 +4,6 @@ A result takes part by its attributes: ``warnings``, ``caveats``, the ``refusals
 ``violations`` of a user's policy.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 _LISTED: Final = 5

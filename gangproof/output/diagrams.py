@@ -1,7 +1,5 @@
 """Lays out a graph with Graphviz."""
 
-from __future__ import annotations
-
 import importlib.util
 import subprocess
 import sys

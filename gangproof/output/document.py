@@ -5,8 +5,6 @@ yield Table(("gang", "verdict"), [("train", Status("stuck"))])
 yield Section("To repeat it:", [Code("gangproof check mine.py")])
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, replace

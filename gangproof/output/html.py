@@ -3,8 +3,6 @@
 A fragment has no scripts, and stays readable where a viewer strips styles.
 """
 
-from __future__ import annotations
-
 import base64
 import functools
 import hashlib

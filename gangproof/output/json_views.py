@@ -1,7 +1,5 @@
 """Declares which attributes of a result are in its JSON. The writer and the schema both follow from the declaration."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from enum import Enum

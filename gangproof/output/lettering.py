@@ -1,7 +1,5 @@
 """Measures and wraps the text of a picture, without a font library."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

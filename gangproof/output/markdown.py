@@ -1,7 +1,5 @@
 """Writes a document as GitHub's Markdown, for a comment that shows users' text as it is and mentions nobody."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterable, Sequence

@@ -9,8 +9,6 @@ a page or a comment can do neither. So a document states its advice as a `Hint`,
     anywhere else      12 properties hold.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from gangproof.output.document import Block, Hint, Medium, Only, Timed, with_inner_blocks

@@ -6,8 +6,6 @@ The reader must still see both signs, and in each line the places where it begin
     + require waiting[j] and all(implies(ahead( ... and size[k] < free for k in Job)
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from os.path import commonprefix

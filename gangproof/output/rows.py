@@ -4,8 +4,6 @@ A row has only plain numbers and text, as in ``{"policy": "easy", "wait_ms": 656
 """
 
 # float: rows are for plots, and decide nothing
-from __future__ import annotations
-
 import functools
 import math
 from collections.abc import Callable, Iterator, Sequence

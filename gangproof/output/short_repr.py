@@ -1,7 +1,5 @@
 """A ``repr`` of a few lines for a result, whose fields may hold a whole cluster."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 from collections.abc import Sized

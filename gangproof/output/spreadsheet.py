@@ -1,7 +1,5 @@
 """The one writer of CSV. Text stays text when a spreadsheet opens the file."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -8,8 +8,6 @@ After step 2:                               the finding: what is wrong, and what
   used() = 3 > 2 = quota
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 import textwrap

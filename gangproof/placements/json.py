@@ -1,7 +1,5 @@
 """The JSON that all answers about a placement share."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypedDict

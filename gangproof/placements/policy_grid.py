@@ -1,7 +1,5 @@
 """Reads ``--policy``: several names, or one with a grid of options, as in ``easy:backfill=none,any:rule=best-fit``."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import os

@@ -1,7 +1,5 @@
 """The problems to act on, each with its cause, evidence, cost and fixes. Waiting in turn is not one of them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The answer of ``review``: the problems, their fixes, and then the verdicts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

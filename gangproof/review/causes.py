@@ -1,7 +1,5 @@
 """Groups pending gangs by cause and by outlook. Only codes and figures decide that, never text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 

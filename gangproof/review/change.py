@@ -1,7 +1,5 @@
 """One difference between two reviews. ``what-if`` needs the type without loading the solver."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

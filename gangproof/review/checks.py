@@ -1,7 +1,5 @@
 """A verification result as a check of the review, with its counterexample as a trace that charts and JSON can show."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field

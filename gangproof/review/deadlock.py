@@ -1,7 +1,5 @@
 """Who holds what in a deadlock, and what each gang waits for."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

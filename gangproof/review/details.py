@@ -1,7 +1,5 @@
 """The evidence of a review, for ``--verbose``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook

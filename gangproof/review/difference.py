@@ -1,7 +1,5 @@
 """Compare two reviews: the settings that differ, and the gangs, properties and lint findings that change."""
 
-from __future__ import annotations
-
 import enum
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping

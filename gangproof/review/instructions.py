@@ -3,8 +3,6 @@
 A directory of fixes has these as files. The reader of a page has only the page, and downloads them from there.
 """
 
-from __future__ import annotations
-
 import itertools
 import shlex
 import textwrap

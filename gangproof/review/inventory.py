@@ -1,7 +1,5 @@
 """Every gang, queue and node of a review, as rows for the page's sortable tables."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The JSON of ``review``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypedDict

@@ -1,7 +1,5 @@
 """Eviction loops in words, for every command about a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

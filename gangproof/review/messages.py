@@ -1,7 +1,5 @@
 """Quotes the real scheduler."""
 
-from __future__ import annotations
-
 from gangproof.analysis.diagnosis import Diagnosis
 
 

@@ -1,7 +1,5 @@
 """The snapshot at a glance: a bar for each queue, and a cell for each node of each pool."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 Nodes with the same contents share one picture, so that a thousand nodes fit on a page.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Groups what a review has found by cause. One cause can violate several checks, for several gangs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final

@@ -1,7 +1,5 @@
 """The data of `Reviewed`. Its answer reads only this, so the two do not import each other."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

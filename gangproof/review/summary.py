@@ -1,7 +1,5 @@
 """A review in short: its verdict table, for the page and the terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 

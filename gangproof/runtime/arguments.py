@@ -1,7 +1,5 @@
 """Validates and converts the arguments that several functions share."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import os

@@ -3,8 +3,6 @@
 A cluster that is started here listens on the loopback interface, has no dashboard, and ends with the sweep.
 """
 
-from __future__ import annotations
-
 import importlib
 import logging
 import os

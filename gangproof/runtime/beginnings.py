@@ -4,8 +4,6 @@ The patterns include our layout, to tell our files from those of other programs 
 an output begins, add a pattern: users still have the files of the last release.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """A user's error as a notebook shows it: the message and the user's own lines, without a traceback through our code."""
 
-from __future__ import annotations
-
 import linecache
 import re
 import traceback

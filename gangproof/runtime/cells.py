@@ -5,8 +5,6 @@ that to be the order in which they have first run since the last run of the top 
 Running all cells therefore always gives the true order.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 import sys

@@ -9,8 +9,6 @@ its work, so that it fails early, and `write_text` after it, which checks again.
 An output can also be a directory, which must be new or empty. The last three functions are about those.
 """
 
-from __future__ import annotations
-
 import contextlib
 import enum
 import os

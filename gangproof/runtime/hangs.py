@@ -8,8 +8,6 @@ There are two defences:
 - A test blames the code only for a hang that shows again, because load may hold up that code alone.
 """
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -4,8 +4,6 @@ Python imports a module once, so running all cells again does not read an edited
 module, so it imports none of them.
 """
 
-from __future__ import annotations
-
 import functools
 import sys
 from collections.abc import Sequence

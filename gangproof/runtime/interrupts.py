@@ -4,8 +4,6 @@ Python raises KeyboardInterrupt in whichever function runs next. If that is a ``
 Hypothesis has for the garbage collector, Python only reports the exception and goes on.
 """
 
-from __future__ import annotations
-
 import _thread
 import contextlib
 import functools

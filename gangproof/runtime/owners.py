@@ -7,8 +7,6 @@ The project's tests check the bundled specs, which spares every run the time. Th
 tested, so a file in specs/ counts as bundled only while it has the checksum in specs/checksums.json.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 import json

@@ -1,7 +1,5 @@
 """Ranges of values on the command line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -4,8 +4,6 @@ A spec or a driver may refuse a set of values with ``raise ValueError``, and tha
 ``first, second = nodes`` and ``max([])`` raise the same error. They are crashes, and must not shrink a test unnoticed.
 """
 
-from __future__ import annotations
-
 import dis
 
 

@@ -1,7 +1,5 @@
 """Handles a user's module that has the name of one of our top-level packages."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

@@ -13,8 +13,6 @@ name, and an import of the other is an error that names the user's file.
 Every package may import this module.
 """
 
-from __future__ import annotations
-
 import builtins
 import functools
 import importlib

@@ -1,7 +1,5 @@
 """The standard streams: their redirection, and what may be printed on them. Every package may import this module."""
 
-from __future__ import annotations
-
 import os
 import re
 import stat

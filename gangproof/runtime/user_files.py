@@ -4,8 +4,6 @@ Python trusts cached bytecode while a file's size and modification second are un
 name. Either could give a verdict on stale code.
 """
 
-from __future__ import annotations
-
 import functools
 import os
 import sys

@@ -5,8 +5,6 @@ of `multiprocessing` is a new interpreter, and imports each function by the name
 ``gangproof.runtime.user_modules.policy_mine``. A worker first imports this module, which then finds mine.py.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Prepares a worker process. Every package may import this module, and it imports none of the shared names."""
 
-from __future__ import annotations
-
 import os
 import threading
 import time

@@ -1,7 +1,5 @@
 """The result of a conformance check."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Support for audits: checks of a log of any size in one pass, without an instance of the spec."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from model.conform.answer import Broken, Conformance, Divergence, Ending

@@ -1,7 +1,5 @@
 """Restricts the search to runs that satisfy one property."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

@@ -4,8 +4,6 @@ A candidate is a packed state, a world, and the set of tied records matched so f
 whole log, and each stores its predecessor and step, so that runs can be reconstructed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -5,8 +5,6 @@ consecutive records. A step that changes no observed cell consumes none. Records
 other unless the earlier one is transient; otherwise any wrong value could hide before the right one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Follows a log through a spec and computes the verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final
 

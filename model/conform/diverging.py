@@ -1,7 +1,5 @@
 """Explains a divergence: the steps that the spec allows there, and the nearest miss."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """Typed access to the JSON objects in a log, with positions in errors."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from model.results.errors import FileError

@@ -1,7 +1,5 @@
 """Advances the candidate states through a log, record by record."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -16,8 +16,6 @@ of these variables, and no action. ``"transient": true`` marks a value that the 
 ``args`` may name some of the parameters, and for each one value or several; ``state`` is what was seen afterwards.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from typing import Any, Final

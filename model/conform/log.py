@@ -1,7 +1,5 @@
 """A log: ordered records, and the steps that it omits."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Matches steps and states against a record, in one world."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Final
 

@@ -4,8 +4,6 @@ An element's own name means that element. Any other name is bound when it first 
 `World`. Interchangeable elements that never had a name are equivalent, so only one of them is tried.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final

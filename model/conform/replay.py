@@ -4,8 +4,6 @@ States may be in the form of `model.export.itf`, or variable by variable, as oth
 machine. If the trace names no actions, any action between two states is accepted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

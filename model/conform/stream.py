@@ -1,7 +1,5 @@
 """Reads concatenated JSON values, as streams and watches write them."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

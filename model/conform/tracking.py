@@ -15,8 +15,6 @@ A test plays many short runs through the same states, so we compute the steps fr
 We keep no runs, and so cannot say why a log is rejected. `Tracker.conform` replays the log to explain that.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -3,8 +3,6 @@
 A string is a name only where the spec expects an element: a job may be called RUNNING, and two sorts may share a name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final

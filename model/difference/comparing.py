@@ -19,8 +19,6 @@ the old one. The specs may then be unrelated in their text, so edits, trends and
 All steps share one time limit. A step that a limit cuts short gives UNKNOWN for its own part, and never HOLDS.
 """
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import time

@@ -3,8 +3,6 @@
 ``used <= limit[q]`` reads the same before and after ``limit`` is raised from 3 to 4, but it claims less.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from model.language import Machine

@@ -3,8 +3,6 @@
 A count of calls is the cost to which each call adds 1, so one search finds both; see `model.explore.costs`.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from model.difference.evidence import MostCalls

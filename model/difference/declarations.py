@@ -13,8 +13,6 @@ lines are the same, we say "through fits".
 it misses one, a weakened property passes unnoticed, so in doubt it must report a difference.
 """
 
-from __future__ import annotations
-
 import difflib
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -13,8 +13,6 @@ prints them. Users can read them from the result of `diff`, so a field must keep
 default.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Final, NamedTuple

@@ -14,8 +14,6 @@ So a new kind needs code in both, or else an entry in `_INEXACT` of `over_ranges
 A property's *statement* is its formula. VACUOUS means that it checks nothing, as when its trigger never occurs.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Hashable, Iterator
 from typing import Final, NamedTuple, cast

@@ -13,8 +13,6 @@ A `Side` is the explored graph of one spec. An *instance* is an action with its 
 compiled spec reports, such as the violation of one property.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from dataclasses import dataclass, replace

@@ -14,8 +14,6 @@ product that `liveness` asks about, hands that to the explorer's kernels, and tr
 could take. If its own fairness demands one of those, the loop is no fault of the follower.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

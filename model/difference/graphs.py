@@ -13,8 +13,6 @@ of its edges into one integer.
 The kernels take bytes, so a mask is passed as a view. A function with a ``budget`` may raise OutOfBudget.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 

@@ -17,8 +17,6 @@ A `Side` is the explored graph of one spec. Its steps have *labels*, which are e
 and its states have *classes*, which are equal for states that look the same.
 """
 
-from __future__ import annotations
-
 import functools
 from dataclasses import dataclass
 from typing import Final

@@ -12,8 +12,6 @@ Variables, elements and enum members correspond by name, so the machines need no
 arrays with a row for each state, because there may be millions.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

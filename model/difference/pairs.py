@@ -18,8 +18,6 @@ There may be millions of pairs, so everything works on NumPy arrays, and a set i
 arrays, the *owner* of a state or a step is the position of the set that it belongs to.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -14,8 +14,6 @@ specs have are compared.
 This only explains a difference that a search has found. No verdict depends on it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import Final, NamedTuple

@@ -15,8 +15,6 @@ Nor is it taken more often: that three launches exceed the old spec's quota is n
 A wrong yes would pass a harmful change, whereas a no only leaves the answer open. So every limit here gives no.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import deque
 from collections.abc import Collection, Iterable

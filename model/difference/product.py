@@ -13,8 +13,6 @@ that looks like the leader's, if it has one. So the graph has every run of the l
 A set of states is one integer: the state itself if it has one member, and otherwise negative; see `pairs`.
 """
 
-from __future__ import annotations
-
 import functools
 from dataclasses import replace
 from typing import Final, NamedTuple

@@ -17,8 +17,6 @@ the old statement too, since the new one may be weaker.
 A *run* is a sequence of steps, and each step is a *call*: an action with its arguments.
 """
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass, field
 from typing import Final

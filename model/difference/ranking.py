@@ -4,8 +4,6 @@ If a change breaks ``gangs_start``, makes ``quota_is_kept`` worse and leaves ``d
 is shown is that of ``gangs_start``: it is the clearest fault of the change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from model.difference.evidence import MostCalls

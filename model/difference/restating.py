@@ -11,8 +11,6 @@ machine's variables of the same names. That needs each old variable to exist wit
 is returned as it is, and the diff reports that the old statement was not checked.
 """
 
-from __future__ import annotations
-
 import contextlib
 import copy
 from collections.abc import Collection

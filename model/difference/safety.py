@@ -21,8 +21,6 @@ If the old fault comes first in every run, it hides a new one from this search.
 A case that is too wide blames a harmless change. A new run that is overlooked passes a harmful one.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

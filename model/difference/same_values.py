@@ -9,8 +9,6 @@ If the old spec cannot be built again, every difference counts as an edit. That 
 opposite mistake would let a weakened property pass.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Compares two specs in several scopes."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from typing import Any

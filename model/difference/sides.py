@@ -14,8 +14,6 @@ To find the classes, we pack the compared cells of every state of both specs int
 its states. Then we sort those, and number the distinct ones. There may be millions of states, so NumPy does all that.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

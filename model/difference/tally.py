@@ -15,8 +15,6 @@ and the example of that fact supplies the verdicts and the run. Here ``gangs_sta
 With ranges, most sets are counted by decision diagrams, and have no part. So a fact may have a count and no example.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence

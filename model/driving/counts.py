@@ -10,8 +10,6 @@ Each search at one set of sizes has its own `RunTotals`, and `include` merges th
 both `add` and `include`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 

@@ -14,8 +14,6 @@ into *kinds*. The input ``("replace", "app3", "node1")`` is of three kinds:
 A kind is reported if no input of it was ever applied, and that is unlikely to be chance.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 from typing import Final

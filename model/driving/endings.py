@@ -5,8 +5,6 @@ it, or the driver may just never end its workloads. A start that uses up its pla
 does, so only a picture of the cluster tells the two apart.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from model.conform.tracking import Tracker, least_state

@@ -13,8 +13,6 @@ one run that the user sees, `explained` replays the log with `model.conform`, wh
 `SavedRun` is the file that ``--replay`` reads. Users keep such files, so each new field of it needs a default.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

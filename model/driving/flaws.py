@@ -16,8 +16,6 @@ The *candidates* of a run are the states that the spec may be in. ``run.evidence
 and ``run.pauses[n]`` is the position in that list at which the input n was sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final

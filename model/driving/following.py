@@ -16,8 +16,6 @@ This module only chooses inputs, and `DriverSearch.play` judges the runs. A bad 
 violation, but cannot invent one.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections import Counter

@@ -12,8 +12,6 @@ a `GoalWatch` follows them through a run. A state is the integer by which `Track
 This does not check the properties. One gang that runs after its submission reaches the goal, even if others starve.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Collection

@@ -13,8 +13,6 @@ A further element is known by its name, which continues the numbering of the sor
 a real fault, so every other unknown name is one.
 """
 
-from __future__ import annotations
-
 import re
 import string
 from collections.abc import Collection

@@ -16,8 +16,6 @@ random. A path may therefore be missed. That only makes the test weaker, because
 All steps of a level are handled at once, in NumPy arrays that have one entry for each step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Final, NamedTuple

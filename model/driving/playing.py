@@ -12,8 +12,6 @@ through the user's driver: first close to the counterexample (`following`), and 
 The last three come with a reason, and make the answer UNKNOWN. Not to find the violation is no proof of its absence.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace

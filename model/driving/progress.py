@@ -24,8 +24,6 @@ These words are used below:
 - An action is *taken* if some run had it, or if the driver would not report it.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator

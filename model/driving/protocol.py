@@ -13,8 +13,6 @@ A *cell* is one entry of a variable of the spec, such as ``state[app1]``.
 be added there too, with a default: users' drivers do not send it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 

@@ -12,8 +12,6 @@ One failing replay is a failure. A pass needs that many replays that each sent a
 input that is no longer possible, gives a reason, and the answer is UNKNOWN.
 """
 
-from __future__ import annotations
-
 import io
 import itertools
 import math

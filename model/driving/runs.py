@@ -17,8 +17,6 @@ A run also notes what it has exercised, and where the scheduler came to rest. Fr
 stopped short of a goal.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Iterator, Mapping

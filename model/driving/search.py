@@ -13,8 +13,6 @@ Two kinds of failure may be no fault of the scheduler, and are tried again befor
 - The first hang of a test may be due to the machine's load. So it is repeated with a longer timeout.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Remembers where plans have failed, so that steering gives up what the scheduler does not do."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import Final

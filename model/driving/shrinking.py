@@ -16,8 +16,6 @@ Real code makes this harder in two ways:
   result is measured in new processes. If it never fails there, we begin again, with a new process for every try.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Iterator

@@ -14,8 +14,6 @@ The hash is a sum over the element's cells of ``mixed(value + salt)``, where eac
 computes that for many states at once. A collision only merges two situations, which makes a test a little weaker.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 from collections import defaultdict

@@ -23,8 +23,6 @@ These words are used below:
 Steering only chooses among the inputs that the spec enables. A mistake here makes a test weaker, but never wrong.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

@@ -19,8 +19,6 @@ A cell that the driver has not reported can have any value, with three exception
   need not report the gangs that it has never heard of.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import math

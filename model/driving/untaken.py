@@ -9,8 +9,6 @@ To tell the last two apart, we explore the spec. If it has too many states, we t
 enabled. IMPOSSIBLE needs a complete search or such a proof, so a limit can only turn it into NOT_REACHED.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Collection
 from typing import Final

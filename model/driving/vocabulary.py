@@ -15,8 +15,6 @@ What the spec does not know raises one of three errors, which differ in who is t
     SpecTooSmall   an element that the scheduler has created          nobody; the run ends (see `growth`)
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any, Final

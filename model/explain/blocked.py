@@ -13,8 +13,6 @@ or a rank stops it. A *precondition* is a guard such as ``phase[a] == ACCEPTED``
 ``used() + size[a] <= quota`` is a *decision* instead, and so is a condition that a variation has added.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass

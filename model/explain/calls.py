@@ -1,7 +1,5 @@
 """Calls of actions as text: ``allocate(app1, node2)``."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Sequence
 

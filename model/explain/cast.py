@@ -1,7 +1,5 @@
 """The constants of the elements of a spec, such as "job1: home queue2, size 3"."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator
 from typing import Any, Final

@@ -9,8 +9,6 @@ An explanation puts decisions first, because the steps of a run show the rest al
 This is a guess from the form of the expression. A wrong one makes an explanation less helpful, but not untrue.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.explain.naming import Naming

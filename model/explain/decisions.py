@@ -4,8 +4,6 @@ The cause of a flaw is often a write that did not happen. So this also has the p
 elements that get no pass. A slice of the step's writes would drop both.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Collection, Iterator

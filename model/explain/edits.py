@@ -1,7 +1,5 @@
 """Tells which actions and conditions a user's variation has added or changed, so that an answer can be about those."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -3,8 +3,6 @@
 The lines are those that `check` prints for a blocked call. A `Part` has the same facts as data, for the JSON.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -1,7 +1,5 @@
 """A machine as it was built, for a reader: parameters are resolved, and helpers keep their names."""
 
-from __future__ import annotations
-
 import copy
 import enum
 import re

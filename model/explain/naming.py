@@ -4,8 +4,6 @@ A listing must be exact, so it expands a helper that is given a lambda. Here a h
 parameter is no bare number, and ``nominal[home[job1], cpu]`` becomes ``nominal[queue2, cpu]``.
 """
 
-from __future__ import annotations
-
 import ast
 import operator
 from collections.abc import Mapping

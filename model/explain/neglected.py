@@ -5,8 +5,6 @@ the steps that the loop could take and never does. For example, ticks of a clock
 job need not finish.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from typing import Final

@@ -7,8 +7,6 @@
 A step that fires and one that is blocked after its loop are told alike.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator

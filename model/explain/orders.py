@@ -3,8 +3,6 @@
 It reads the keys from the condition that `ranking` has built, because a variation may have changed that since.
 """
 
-from __future__ import annotations
-
 import ast
 import math
 import operator

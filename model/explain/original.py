@@ -4,8 +4,6 @@ A dropped guard or write leaves no trace in the variation. So the unchanged spec
 state, and we compare: either it is blocked there, or some cells get other values.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from model.explain.blocked import obstacle_lines, stopped

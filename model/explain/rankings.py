@@ -6,8 +6,6 @@ candidate, or that its key is no better. Those parts would mean little to a read
     job2 goes before job1 by age (0 against 1), after a tie in prio
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Why is a state reachable: a shortest run to the nearest state where a condition holds."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -15,8 +15,6 @@ steps of a run show that already.
 the bound symbols, such as ``a``. `Naming` knows what the author has called an expression.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

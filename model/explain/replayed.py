@@ -1,7 +1,5 @@
 """A counterexample that the interpreter has run again, and the amounts and elements that its charts point at."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

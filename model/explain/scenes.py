@@ -1,7 +1,5 @@
 """Runs the picture of a spec on the states of a trace."""
 
-from __future__ import annotations
-
 import enum
 import re
 import traceback

@@ -11,8 +11,6 @@ The cause is mostly in the loop, or else in the last step. So those steps get no
 is long. A *notable* step gets a row and notes wherever it is: one that a variation has added or changed, and a timeout.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import re

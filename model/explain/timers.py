@@ -1,7 +1,5 @@
 """Says in words what a condition on a timer has found, because its variable holds -1 for off and 0 for expired."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language import Const, Expr, Op, Read

@@ -1,7 +1,5 @@
 """Finds the parts of a goal that can no longer be reached from a state."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Final
 

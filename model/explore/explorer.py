@@ -15,8 +15,6 @@ An `Exploration` only connects the four steps, each of which has its own module:
 4. `Judge` turns those events into a verdict for each property, and `Recovery` rebuilds the traces.
 """
 
-from __future__ import annotations
-
 import functools
 import time
 from collections.abc import Callable

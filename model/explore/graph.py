@@ -3,8 +3,6 @@
 States are numbered as in `Steps`. Edges are the steps that change the state; a faulty step leads nowhere.
 """
 
-from __future__ import annotations
-
 import functools
 from dataclasses import dataclass
 from typing import Any, Final

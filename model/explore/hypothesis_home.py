@@ -4,8 +4,6 @@ Hypothesis caches the constants of every imported module in ``.hypothesis``, eve
 is a setting of the whole process, and the user's own tests keep their examples there, so we move it only for a while.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 import threading

@@ -4,8 +4,6 @@ A field holds ``value - domain.start`` and never straddles two words. A domain o
 placed first-fit, in the order of ``machine.cells()``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """A ground program with a packed state layout and optional symmetry reduction."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, fields
 from typing import Any

@@ -4,8 +4,6 @@ States that can reach p are flagged. Passes over the states, last level first, f
 connected components of the rest decide those. If the state graph does not fit in memory, only the rest get edges.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from model.explore.graph import Flags, Graphs

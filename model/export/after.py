@@ -1,7 +1,5 @@
 """Removes nested ``after`` for targets that do not support it."""
 
-from __future__ import annotations
-
 from model.language import After, Expr, Ite, Op, Quantified
 from model.language.terms.walking import walk
 

@@ -1,7 +1,5 @@
 """Evaluates an expression in many states at once, with numpy."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """A spec as a Markdown page: each entity's life cycle as a diagram and a table, then the actions and properties."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from model.export.graph import Edge, Merged

@@ -1,7 +1,5 @@
 """The enum classes of a machine, which targets declare."""
 
-from __future__ import annotations
-
 import enum
 from typing import Any
 

@@ -5,8 +5,6 @@ strings. A FIFO channel is a list of records, and an unordered one a map from re
 the action that led to it and, as ``besides``, any malformed contents, so a trace can be read back exactly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -3,8 +3,6 @@
 Self-loops are omitted by default: in a life cycle they are the steps of other entities.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ The participants are the elements that the actions of the trace name, such as ap
 message from the first element that its arguments name to the second, or to itself.
 """
 
-from __future__ import annotations
-
 import re
 
 from model.language import Action, Machine

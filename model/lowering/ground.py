@@ -13,8 +13,6 @@ So that equal expressions meet, each operator has a normal form: a constant stan
 evaluated eagerly.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final

@@ -14,8 +14,6 @@ the expression reads.
 An *environment* maps the uid of each symbol to its value as an integer. A *chain* is a run of ``&`` or of ``|``.
 """
 
-from __future__ import annotations
-
 import copy
 import itertools
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Interval analysis of guards, which removes unnecessary range checks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from model.results.node import Node

@@ -9,8 +9,6 @@ symbols meet those operands in the same pattern. The pattern tells ``f(a) + g(a)
 Every verdict trusts this. It is safe to give equal expressions different shapes, but never the reverse.
 """
 
-from __future__ import annotations
-
 import copy
 from typing import Final, NamedTuple
 

@@ -10,8 +10,6 @@ There may be thousands of instances, and each touches few cells. So a subexpress
 visited. It takes its *unchanged* form, with ``cell`` for ``next``, which all instances share.
 """
 
-from __future__ import annotations
-
 import copy
 
 from model.lowering.ground import fixed_cells

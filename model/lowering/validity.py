@@ -5,8 +5,6 @@ A valid property, such as ``x <= 3 or x > 2``, holds whatever the actions do, so
 condition is first evaluated on random samples, all at once with numpy, and z3 gets only those that no sample refutes.
 """
 
-from __future__ import annotations
-
 import functools
 import operator
 from collections.abc import Callable, Mapping

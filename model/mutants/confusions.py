@@ -3,8 +3,6 @@
 Each name is confused with one other: the nearest in the source that has the same type. All pairs would be too many.
 """
 
-from __future__ import annotations
-
 import dis
 import functools
 import itertools

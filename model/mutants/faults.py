@@ -1,7 +1,5 @@
 """The mutants that `vacuity` tries. They change only actions."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

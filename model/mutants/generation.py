@@ -3,8 +3,6 @@
 Every expression records the instruction of the source that built it. A mutant changes all that one instruction built.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import dis

@@ -1,7 +1,5 @@
 """A mutation, and what became of it."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

@@ -10,8 +10,6 @@ The function has its source, like one that the user has written, so ranges and p
 A certificate stores the text, so a text may only compute: it has no attributes, and calls only `_FUNCTIONS`.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import dis

@@ -1,7 +1,5 @@
 """The limits that all searches for one answer share."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Builds the machine of one set for a search, or says why the spec has none there."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

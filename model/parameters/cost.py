@@ -4,8 +4,6 @@ The unit is about a second. The factors were measured on the bundled designs, on
 scheduling cycle of up to 8 workloads. An estimate is usually within a factor of three.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import Final

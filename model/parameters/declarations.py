@@ -5,8 +5,6 @@ the sorts, tables and variables before them. The result is a hint, because the r
 parameter, or reject it. No verdict rests on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass
 from typing import Final, NoReturn

@@ -6,8 +6,6 @@ outcome of its comparisons, which takes no build. The spec then has two paths: t
 rest. Each item of ``all`` or ``any`` is joined in the same way first, so that their runs grow only with their number.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Builds and compares the machines that a spec's function gives at *points*, which have a value for each parameter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Which properties every design violates at values where no gang fits."""
 
-from __future__ import annotations
-
 from model.language import Machine
 from model.language.terms.properties import DEADLOCK_FREE
 from model.language.terms.walking import walk

@@ -1,7 +1,5 @@
 """Tells a spec that rejects values from one that crashes on them. Only rejected values are outside a claim."""
 
-from __future__ import annotations
-
 import ast
 import dis
 import linecache

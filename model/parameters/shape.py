@@ -13,8 +13,6 @@ Draws, ranges and proofs all ask here, so that they mean the same sets. A wrong 
 answer claim more than was searched: a range prints its lengths, and a proof checks each one that it relies on.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ A trial asks whether the spec accepts a set, and which sorts that resizes. Usual
 hundredth of the time of a build. The answer is then the given machine with other sorts, which is good for nothing else.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from model.language import Machine

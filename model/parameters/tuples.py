@@ -4,8 +4,6 @@ With ``m.sort(Job, jobs)``, the length of ``sizes`` is the parameter ``jobs``. W
 size has no parameter, and is called ``len(sizes)``.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping
 from typing import Any

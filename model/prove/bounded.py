@@ -4,8 +4,6 @@ Lengths are tried in order, so the first counterexample is a shortest one. `mode
 the violation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Final

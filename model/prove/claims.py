@@ -3,8 +3,6 @@
 These are the built-in, `always` and `step` properties. A `sometimes` property is a goal state to search for.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from model.lowering.lower import Event, EventKind, Program

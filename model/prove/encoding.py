@@ -4,8 +4,6 @@ A state has one unknown per cell, and a step is chosen by the number of its inst
 `model.semantics`, a step satisfies its guard, is not a fault, makes its writes and leaves other cells unchanged.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field

@@ -13,8 +13,6 @@ reaches the terminal condition, which induction cannot rule out. So the proof st
 there, and no such state was seen; see `unless_endless`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Final

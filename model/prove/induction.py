@@ -4,8 +4,6 @@ All claims are assumed together, and those that fail are dropped until none does
 bounded model checking found no violation in shorter runs. Lemmas are proved elsewhere and assumed in every state.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

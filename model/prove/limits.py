@@ -1,7 +1,5 @@
 """The prover's default limits. They are kept apart from it, so that the command line shows them without a solver."""
 
-from __future__ import annotations
-
 from typing import Final
 
 MAX_ATOMS: Final[int | None] = None

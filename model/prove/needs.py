@@ -1,7 +1,5 @@
 """The dependencies of proofs, and the limits on their size."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, replace
 from typing import Final

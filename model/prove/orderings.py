@@ -7,8 +7,6 @@ order, or they could be renamed, since instances are numbered by their arguments
 The last step is never swapped, because it may be the violation.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Sequence
 from typing import Final

@@ -21,8 +21,6 @@ A *claim* is a property in the prover's form. The `Ledger` has those that are st
 that is answered. A `Program` is the machine after `lower` has unrolled its quantifiers.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Confirms a solver's counterexample in `model.semantics`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from model.language import Const, Expr

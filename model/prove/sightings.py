@@ -1,7 +1,5 @@
 """Which actions and premises the runs of a proof have reached. A scheduler that starts nothing violates nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from typing import Final

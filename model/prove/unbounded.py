@@ -5,8 +5,6 @@ declares ``used`` in ``range(quota + 1)``. Here integers are unbounded and such 
 one more claim of the induction, so it is used only if it is proved.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final

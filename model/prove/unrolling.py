@@ -1,7 +1,5 @@
 """A run as states 0, 1, 2, ... and the steps between them, in one incremental solver."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -4,8 +4,6 @@ The sets begin with the values in some known states, and grow until no step leav
 so the proof is cheap at any size, but misses an action that only such a relation disables.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ Nothing in it is trusted: the certificate proves each part again. Expressions ha
 are about the variables, constants and parameters of the family's machine.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 

@@ -7,8 +7,6 @@
 A *variation* is a user's changed copy of a spec, and `Inherited` tells its own faults from those of the original.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

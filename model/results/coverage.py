@@ -3,8 +3,6 @@
 These are not violations, but show where a spec does less than intended. A *case* is a state with an action's arguments.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from gangproof.runtime.diagnostic import Diagnostic

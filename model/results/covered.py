@@ -1,7 +1,5 @@
 """What a check of ranges has covered, and how an answer says it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 

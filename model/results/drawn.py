@@ -1,7 +1,5 @@
 """What ``check --draws`` has explored beyond the declared sizes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

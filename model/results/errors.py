@@ -3,8 +3,6 @@
 The command line imports this module, so it must stay light.
 """
 
-from __future__ import annotations
-
 from gangproof.runtime.errors import FileError, UserError
 
 

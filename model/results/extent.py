@@ -1,7 +1,5 @@
 """The sizes and values that a proof covers, in words. Answers and certificates share them."""
 
-from __future__ import annotations
-
 from model.results.proof_extent import AnySize, FixedSizes, OpenValue
 from model.results.wording import format_values, listed
 

@@ -1,7 +1,5 @@
 """The properties that lead an answer of `check` or `prove`; see `Machine.main`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """An expression without quantifiers, as `model.lowering` builds it and as a lemma of a proof keeps it."""
 
-from __future__ import annotations
-
 
 class Node:
     """One ground expression.

@@ -6,8 +6,6 @@ may be open as the sizes of two sorts, and ``quota`` as an `OpenValue` from 1 up
 These are records, and `extent` puts them into words.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """The result of random walks, which is never HOLDS."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

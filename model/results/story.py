@@ -8,8 +8,6 @@ After step 2:                             the ending: what is wrong, and what is
   used() = 3 > 2 = quota
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from model.results.json_types.traces import ReasonJson, StoryJson

@@ -1,7 +1,5 @@
 """Mutation analysis: a property that no mutant violates may be vacuous."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from model.results.json_types.coverage import VacuityJson

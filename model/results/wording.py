@@ -1,7 +1,5 @@
 """How answers write parameters and lists. Results and engines share this, so it imports neither."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from typing import Any, Final

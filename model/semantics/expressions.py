@@ -3,8 +3,6 @@
 Evaluation goes from left to right and stops once the result is known.
 """
 
-from __future__ import annotations
-
 import itertools
 import operator
 from collections.abc import Callable, Mapping, Sequence

@@ -13,8 +13,6 @@ value of each bound symbol.
 A step makes its writes in one or several *passes*. All writes of a pass read the state before that pass.
 """
 
-from __future__ import annotations
-
 import enum
 import itertools
 from collections.abc import Iterable, Iterator

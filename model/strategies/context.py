@@ -7,8 +7,6 @@ with the parameter ``a: App``, it may read ``held[a]``, but ``free[n]`` only und
 Earlier options and False are the simpler choices, so Hypothesis shrinks a failing machine towards those.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 from collections.abc import Callable, Mapping, Sequence

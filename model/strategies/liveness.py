@@ -1,7 +1,5 @@
 """Random machines with liveness properties under random fairness."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

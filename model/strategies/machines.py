@@ -1,7 +1,5 @@
 """Random machines: sorts, variables and tables, then actions (`moves`), then claims."""
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Random actions, made of moves: small guarded writes, most of which keep every variable inside its domain."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections.abc import Callable, Sequence

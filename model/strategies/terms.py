@@ -24,8 +24,6 @@ The context makes the random choices (``pick``, ``chance`` in percent), and says
     guards               conditions that were drawn earlier, each with the symbols that it needs
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Random machines with the constructs that trouble a translation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from typing import Any, cast
 

@@ -1,7 +1,5 @@
 """Formats resource names and amounts for messages."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster import MEMORY, VCORE

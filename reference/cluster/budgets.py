@@ -1,7 +1,5 @@
 """PodDisruptionBudgets, and the pods that they cover. Preemption and the Eviction API have different rules."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 

@@ -5,8 +5,6 @@ share. A snapshot does not say which card a running share is on, so any arrangem
 schedulers: it gives each share a card, on which the share stays.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields, replace

@@ -1,7 +1,5 @@
 """A snapshot of a cluster, which is the input of schedulers, the solver and the verifier."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace

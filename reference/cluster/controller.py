@@ -12,8 +12,6 @@ Stored clusters (the format cluster/v1) hold the fields of a controller and of i
 their names. So none of those fields can be renamed, and no two parts can use the same name.
 """
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass, field, replace
 

@@ -4,8 +4,6 @@ It is written as an anti-affinity, so the solver, the validator and the referenc
 packers support no other rule between pods, and recognise this one.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Which bound pods end, and a cluster without some of them."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Sequence
 from dataclasses import replace
 

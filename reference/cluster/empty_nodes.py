@@ -4,8 +4,6 @@ A gang beyond these bounds starts under no scheduler and in no queue, so a doubt
 The bounds are generous: each task group is counted as if it had the nodes to itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from reference.cluster.gang import Application, TaskGroup

@@ -9,8 +9,6 @@ An `Application` is a gang that waits, and its *task groups* are its sets of equ
 bound pods of the queues, and ``cluster.foreign`` all other bound pods.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 

@@ -5,8 +5,6 @@ group of 2 to 8 pods becomes a group of exactly 2. A rule without such a form, l
 Priorities, weights and preferences forbid no placement, so they are reported but not removed.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster.cards import device_resources, rounded_up, with_whole_cards

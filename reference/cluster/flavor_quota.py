@@ -1,7 +1,5 @@
 """Kueue's quota arithmetic per flavor and resource: cohorts, borrowing limits and lending limits."""
 
-from __future__ import annotations
-
 import itertools
 import sys
 from collections import Counter

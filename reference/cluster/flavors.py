@@ -1,7 +1,5 @@
 """Matches Kueue's pod sets with flavors, and applies the flavors' labels and tolerations."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Mapping, Sequence, Set

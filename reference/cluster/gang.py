@@ -4,8 +4,6 @@ In YuniKorn, the minMember pods of all task groups start together. Other systems
 whole gang, topology constraints, and composites that need only some of their groups.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """What the eviction of a running pod costs."""
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Iterable, Mapping

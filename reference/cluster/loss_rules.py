@@ -6,8 +6,6 @@ For example, a Job with ``backoffLimit: 2`` replaces two lost pods, and fails at
 A task group is a set of equal pods in a gang, such as its workers.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass

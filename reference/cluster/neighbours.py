@@ -3,8 +3,6 @@
 A domain is the set of nodes with one value of a label. A pod's namespace is stored as one of its labels.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final

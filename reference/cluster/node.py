@@ -11,8 +11,6 @@ The rules are those of the Kubernetes scheduler's NodeResourcesFit, TaintTolerat
 (documentation: "Assigning Pods to Nodes", "Taints and Tolerations").
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 import re

@@ -3,8 +3,6 @@
 Karpenter's rules are those of its ``Requirements.Compatible``, ``NodeClaim.CanAdd`` and ``filterByRemainingResources``.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Collection, Iterator, Mapping, Sequence

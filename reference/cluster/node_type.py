@@ -1,7 +1,5 @@
 """The kinds of node that an autoscaler may launch."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

@@ -9,8 +9,6 @@ such a node may take that of another, so the doubt spreads. Unknown pods may tak
 other pods may reach any node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """The names by which users know their gangs, and the owners of bound pods."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

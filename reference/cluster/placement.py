@@ -1,7 +1,5 @@
 """The result of a scheduler or the solver. The pods of a task group are identical, so they are only counted."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -7,8 +7,6 @@ A task group is a set of equal pods in a gang. A role is a part of a workload, s
 more task groups. The readers of manifests first name roles here, and replace them when they build the gang.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

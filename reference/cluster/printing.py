@@ -1,7 +1,5 @@
 """Prints a part of a cluster as Python, without the fields that have their defaults."""
 
-from __future__ import annotations
-
 import enum
 import textwrap
 from dataclasses import MISSING, fields, is_dataclass

@@ -1,7 +1,5 @@
 """Finds the gangs that are partly placed, and those that a placement leaves below their minimum."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A queue's full name is its path, such as ``root.batch.gang``. Only leaves run ap
 whole subtree, and a resource that it does not list is unlimited.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Reasons for pending gangs, and caveats on answers."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

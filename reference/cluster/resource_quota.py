@@ -4,8 +4,6 @@ The API server refuses to create a pod beyond it, so the scheduler never sees th
 under ``pods: 2`` is one `Charge` with ``pending=2, uncreated=1``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from reference.cluster.resources import NOTHING, Resources

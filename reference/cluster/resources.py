@@ -12,8 +12,6 @@ everything else (``pods``, ...)                       a plain count
 ====================================================  =======================
 """
 
-from __future__ import annotations
-
 from collections.abc import ItemsView, Iterable, Iterator, KeysView, Mapping, Sequence, ValuesView
 from fractions import Fraction
 from typing import Final

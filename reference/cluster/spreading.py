@@ -4,8 +4,6 @@ They spread a pod away from its *peers*: the pods that its Services and its Repl
 ReplicationController all select. kube-scheduler and Volcano score them, and neither rejects a node for them.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

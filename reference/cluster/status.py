@@ -1,7 +1,5 @@
 """The state of each gang in a snapshot, and the part of it that is left to place."""
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Collection, Mapping

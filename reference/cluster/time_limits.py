@@ -6,8 +6,6 @@ For example, a Job with ``activeDeadlineSeconds: 600`` ends after ten minutes, w
 A role is a part of a workload, such as its workers. In a gang, it is one or more task groups of equal pods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

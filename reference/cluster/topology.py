@@ -5,8 +5,6 @@ label, so racks of the same name in two zones are one domain. Kueue uses all lev
 HyperNodes become one label for each tier.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

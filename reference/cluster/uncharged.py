@@ -1,7 +1,5 @@
 """Compares Kueue's books with the pods. Kueue charges a Workload's admission, whatever its pods request later."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

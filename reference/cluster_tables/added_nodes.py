@@ -4,8 +4,6 @@ A group cannot state a partition, and may leave out the memory. Taken literally,
 they are in every partition, and take what they leave out from the largest GPU nodes of the table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -10,8 +10,6 @@ corrected meanings. A meaning has a *role*, such as TOTAL, USED or FREE, and a *
 label. Where another reading is possible, the function notes a doubt.
 """
 
-from __future__ import annotations
-
 from reference.cluster_tables.node_columns import (
     AMOUNTS,
     Meaning,

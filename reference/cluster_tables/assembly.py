@@ -1,7 +1,5 @@
 """Builds the cluster of a table of jobs: some of them run on the nodes, and the others wait at once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Lists of nodes, such as ``gpu[01-04,07],login1`` or ``n1 n2``."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import re

@@ -4,8 +4,6 @@ The name of a column is only a hint. ``nodes`` may count a job's nodes, and ``ho
 was submitted. So a column gives the nodes only if its cells name some, or if the user has mapped it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Mapping, Set

@@ -9,8 +9,6 @@ The readers of traces know how to read the amounts. So this module first decides
 them the table without the columns of nodes and states, and without the rows that take no part.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 

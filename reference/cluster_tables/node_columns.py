@@ -1,7 +1,5 @@
 """What the name of a column in a table of nodes means, such as ``gpus``, ``FREE_GPUS`` or ``GPU(Allocated)``."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Mapping, Sequence

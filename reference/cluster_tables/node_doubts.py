@@ -4,8 +4,6 @@ A state such as ``flaky``, which we do not understand, is no error. The node is 
 than that. Doubts are noted by line, because the nodes get their names only after all rows are read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """A table of nodes together with what each of its columns means."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from dataclasses import dataclass, replace
 

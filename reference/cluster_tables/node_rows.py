@@ -7,8 +7,6 @@ gives the nodes ``d-1`` and ``d-2`` with the label ``rack=a``, each with 8 GPUs 
 column that we are sure of is an error. In a column whose meaning we took from a spelling, it puts the node in doubt.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections import defaultdict

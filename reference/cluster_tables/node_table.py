@@ -7,8 +7,6 @@ gives an empty ``Node`` with 8 GPUs, and a ``NodeUse`` of 3. They stay apart bec
 jobs that hold those 3, which must count once.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Mapping, Sequence, Set
 from dataclasses import dataclass, field

@@ -15,8 +15,6 @@
 Steps 2 and 4 also collect *doubts*, which say that some nodes may have another amount of room than was read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from dataclasses import replace
 from typing import Final

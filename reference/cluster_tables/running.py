@@ -7,8 +7,6 @@ A row does not say how a job is split among its nodes. The split is even, unless
 capacity. Pods then shift to the job's other nodes, which may in turn pass on pods of further jobs.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence, Set

@@ -5,8 +5,6 @@ and a rule that selects the nodes of that partition. Slurm calls such totals *TR
 besides CPUs and memory. Amounts of CPUs and GPUs are in thousandths, so ``DEVICE`` is a whole one.
 """
 
-from __future__ import annotations
-
 import functools
 
 from reference.cluster import MEMORY, VCORE, Constraints, Resources

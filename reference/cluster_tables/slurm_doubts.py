@@ -12,8 +12,6 @@ We do not model Slurm's scheduler, so each test is a run of first-fit on the nod
   Otherwise it is in doubt, and so are the later jobs whose nodes it may take.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """What Slurm's outputs of nodes and of jobs share: lists of GRES, and the commands that print every field we need."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection

@@ -4,8 +4,6 @@ A node has a label with the count of each, because a job needs its amount on eve
 ``no_consume``, the node also has it as a resource. Both exist only for the GRES that some job asks for.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Set

@@ -3,8 +3,6 @@
 A job that waits for a dependency, a hold or a limit would not start on any nodes, so it takes no part.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

@@ -4,8 +4,6 @@ The room for memory is RealMemory less AllocMem, because Slurm does not schedule
 if AccountingStorageTRES lists them, so without GresUsed the GPUs in use may be unknown.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Set

@@ -14,8 +14,6 @@ The *TRES* are a job's totals, and a *GRES* is a resource besides CPUs and memor
 pods. ``rules`` select the nodes that suit the job. ``DEVICE`` is one whole CPU or GPU.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -14,8 +14,6 @@ job, and `PodLayouts` cuts it into pods. This module adds the ways in which Slur
 is a resource besides CPUs and memory. A `TaskGroup` is a number of equal pods. ``DEVICE`` is one whole CPU or GPU.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Sequence

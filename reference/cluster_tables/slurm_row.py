@@ -7,8 +7,6 @@ The *TRES* are the job's totals. The columns of ``PER_UNIT`` say what it has ask
 for each task. The functions raise NoJob for a cell that cannot be read.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

@@ -4,8 +4,6 @@ A node's label holds a list, such as ``partition=gpu,debug``, and affinity can o
 ``-p gpu`` gets the requirement ``partition in ("gpu", "gpu,debug")``: every value of some node that satisfies it.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 

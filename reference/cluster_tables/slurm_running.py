@@ -4,8 +4,6 @@ A job that Slurm may requeue can move to any nodes that suit its request. One th
 its nodes can run only where it is. So does one with a rule that we cannot state, which is listed as *pinned*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster import ALONE, VCORE, Constraints, Resources, TaskGroup

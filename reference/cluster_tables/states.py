@@ -1,7 +1,5 @@
 """The words for the state of a node or a job, in Slurm, in Kubernetes and in people's own tables."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import re

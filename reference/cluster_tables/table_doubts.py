@@ -5,8 +5,6 @@ under ``memory_gib`` matters only to jobs that ask for memory. Text in an assume
 rules have such text.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ must add up, and also have a label of totals, lack its name, or be too large to 
 that is unlikely to be chance, nothing tells the two readings apart, and the table is refused.
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence

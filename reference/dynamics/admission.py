@@ -1,7 +1,5 @@
 """ResourceQuota admission. The API server checks a quota when a pod is created, and a pod counts until it ends."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from reference.cluster import NOTHING, Reason, ReasonCode, Resources, total

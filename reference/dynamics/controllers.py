@@ -20,8 +20,6 @@ and ``gang.uncreated`` those that do not exist yet. The *room* of the quotas is 
 its controller reacts to an eviction.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

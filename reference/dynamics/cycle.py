@@ -8,8 +8,6 @@ A *placeholder* is a pod that holds room for a real pod of a gang, as in YuniKor
 pods are evicted. A *caveat* notes something that is not modelled or not known.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """The time limits that controllers put on their workloads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from reference.cluster import Caveat, Cluster, Effect

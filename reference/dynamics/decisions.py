@@ -1,7 +1,5 @@
 """The effect of a scheduler's decisions on a state: quota, evictions, bindings and rejections, in that order."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 

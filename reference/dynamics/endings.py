@@ -1,7 +1,5 @@
 """How work ends: at once, stage by stage, or a few pods at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final

@@ -1,7 +1,5 @@
 """What can happen in a cluster, and the record of what has happened."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The state that a snapshot shows."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import replace

@@ -11,8 +11,6 @@ A task group is a set of equal pods in a gang. ``gang.waiting`` counts by task g
 and ``gang.uncreated`` those that do not exist yet.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from reference.cluster import (

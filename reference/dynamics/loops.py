@@ -1,7 +1,5 @@
 """Detects gangs that lose their pods and get them back, cycle after cycle."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Hashable
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Counts the work inside one step of the model, so that a search can stop a step that takes too long."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -27,8 +27,6 @@ known. The code relies on these fields:
     state.changed()  the state after an event, which needs another cycle
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property

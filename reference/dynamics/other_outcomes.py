@@ -5,8 +5,6 @@ with equal scores, and only one of them may leave room for the next gang. Volcan
 order. Here the step is run again for each sequence of such choices. Nodes that nothing tells apart count as one.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace

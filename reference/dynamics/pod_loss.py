@@ -8,8 +8,6 @@ of four back into the queue.
 A loose pod is one that belongs to no gang, such as a replica of a Deployment. Its replacement becomes a gang of one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Changes to the pods of one gang, and the view of it that the scheduler then gets."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -6,8 +6,6 @@ then has two thresholds: without what it ``needs`` it cannot finish, and with al
 Between the two, a run may let it finish or not.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 

@@ -11,8 +11,6 @@ those are the slowest cycles of all.
 A model charges its budget for a shared cycle as for any other, so that sharing changes no answer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """The order of a JobSet's replicated jobs: which pods wait for others, and which must end first."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 

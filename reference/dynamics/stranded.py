@@ -1,7 +1,5 @@
 """Finds started work whose next pod may find no node. That pod keeps its quota after the others have ended."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Iterator

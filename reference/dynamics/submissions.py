@@ -5,8 +5,6 @@ that hold nothing yet set aside as ``state.absent``, and bring them back one by 
 before a, b becomes the older gang, whatever the snapshot says.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Which nodes of a state are interchangeable, so that a tie between them needs no choice."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping
 from dataclasses import fields

@@ -4,8 +4,6 @@ Whatever a snapshot does not show is an initial state, an action or one of sever
 scheduler, the submitters, the running work and the timers each offer their own actions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Edited states, from which a question such as "would it start without X?" begins. No run leads to them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A workload is usually one gang. Without gang scheduling, its pods can be several
 workload's adapter says what it needs. Where the input has only the pods, their labels decide.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -11,8 +11,6 @@ The timeout is an exception that a signal handler raises inside the user's code.
 and cannot stop compiled code that never returns to Python. `files` runs code in another process, which can be killed.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import random

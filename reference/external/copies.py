@@ -13,8 +13,6 @@ is. So we rebuild the function, with copies of all that it can change:
 Classes, the functions of other modules, and objects that cannot be copied, such as open files, are shared.
 """
 
-from __future__ import annotations
-
 import copy
 import dis
 import functools

@@ -10,8 +10,6 @@ keeps the nodes, gangs and bound pods that the events describe, and makes a snap
 The simulation repeats `cycle` until it returns nothing. A pod that the policy moves counts as evicted.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Mapping, Sequence

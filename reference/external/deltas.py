@@ -1,7 +1,5 @@
 """The difference between the clusters of two cycles. Pickling a whole cluster takes longer than most decisions."""
 
-from __future__ import annotations
-
 from dataclasses import fields, replace
 from typing import Any, Final
 

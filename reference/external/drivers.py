@@ -18,8 +18,6 @@ driver that is written wrongly, or that refuses the parameters, gives an InputEr
 Nothing here knows the spec: `model.driving` judges the replies.
 """
 
-from __future__ import annotations
-
 import codecs
 import enum
 import inspect

@@ -10,8 +10,6 @@ already accepted the placement. Here we ask whether the evictions achieve anythi
 For the last, we take an eviction back and ask the validator again. So each finding is certain, but one may be missed.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import replace

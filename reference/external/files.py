@@ -12,8 +12,6 @@ We send functions to them instead, which must therefore be picklable:
 a fork, which saves importing the file again. `processes` starts and ends the processes, and `host` runs in them.
 """
 
-from __future__ import annotations
-
 import copy
 import itertools
 import sys

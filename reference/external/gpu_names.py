@@ -4,8 +4,6 @@ Manifests name a vendor, as in ``nvidia.com/gpu``, and a table only says ``gpu``
 does not have is 0, so a policy that was written for manifests would quietly treat all gangs of a table alike.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator

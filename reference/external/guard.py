@@ -16,8 +16,6 @@ After a PolicyError, the cluster is saved in a file, so that the user can repeat
 A guard keeps no state of the policy. That is in a `PolicySession`, which lasts for one simulation or for one call.
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import math

@@ -16,8 +16,6 @@ template. Nothing is sent on ``lifeline``, which just closes when gangproof ends
 only because a socket closes, so a process must not hold a socket that is not its own.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import random

@@ -12,8 +12,6 @@ This is for a caller in Python, who may want to share objects with the file. `fi
 a process of its own, and that process calls `import_file` too.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import linecache
 import os

@@ -19,8 +19,6 @@ In Python, a policy has one of these forms. ``context`` is optional, and has the
 `guard` validates the result.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Mapping
 from dataclasses import replace

@@ -13,8 +13,6 @@ must stay over there. So if the file defines a whole `Policy`, we fetch only its
 that has code by a stub that calls the other process. A new field of `Policy` that holds a function belongs in `_HOOKS`.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Mapping
 from dataclasses import fields, replace

@@ -11,8 +11,6 @@ never run the user's code. So such a value is wrapped:
                            # in gangproof's process: a Portable that prints as <MyState>, and can be sent back
 """
 
-from __future__ import annotations
-
 import io
 import pickle
 import socket

@@ -12,8 +12,6 @@ shape of the proper one, and if the rest of the driver's code never uses it. A m
 wider rule here may refuse drivers that work today.
 """
 
-from __future__ import annotations
-
 import difflib
 import dis
 import functools

@@ -16,8 +16,6 @@
 The events and changes are those of `reference.framework.online`. Times are in milliseconds.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, suppress

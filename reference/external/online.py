@@ -15,8 +15,6 @@ A failure of either check raises InvalidPlacement, with a saved cluster that sho
 plain PolicyError counts as bad input. The simulation itself checks every scheduler too, as for a pod bound twice.
 """
 
-from __future__ import annotations
-
 import pkgutil
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence

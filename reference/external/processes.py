@@ -14,8 +14,6 @@ The user's code may hang, exit, or start programs of its own, and none of that m
 - Only the process that has started a worker uses or ends it. A fork of gangproof inherits the object, but leaves it be.
 """
 
-from __future__ import annotations
-
 import array
 import json
 import os

@@ -16,8 +16,6 @@ We must never block on the program or die with it, whatever it does. So one loop
 pipes. And it must not outlive us, so it is killed with all its children, if need be by the `watchdog`.
 """
 
-from __future__ import annotations
-
 import codecs
 import os
 import re

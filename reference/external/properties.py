@@ -13,8 +13,6 @@ Like a policy, a property in a file may run in another process. The `UserPropert
 over there, which has the function.
 """
 
-from __future__ import annotations
-
 import linecache
 import reprlib
 import traceback

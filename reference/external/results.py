@@ -11,8 +11,6 @@ the pods fit, and even whether the names exist, is the validator's decision. So 
 name.
 """
 
-from __future__ import annotations
-
 import codecs
 import operator
 import reprlib

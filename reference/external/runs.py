@@ -14,8 +14,6 @@ A policy in a file begins each simulation with the global variables that it had 
 passed as an object is used as it is, so that its caller can look at it afterwards.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager

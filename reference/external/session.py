@@ -13,8 +13,6 @@ A call outside any such block gets a session of its own, which has no `Timeline`
 context variable, so threads and nested runs do not mix.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -17,8 +17,6 @@ unless it is *innocent*, because it ran before the test. A task is the scheduler
 whichever thread it runs. A crash that we claim wrongly accuses the scheduler, so in doubt we leave it to Python.
 """
 
-from __future__ import annotations
-
 import contextvars
 import logging
 import re

@@ -13,8 +13,6 @@ exits. A program is known by its process id, which is also the id of its session
 Because this file is run as a script, it must import nothing of gangproof.
 """
 
-from __future__ import annotations
-
 import atexit
 import os
 import signal

@@ -3,8 +3,6 @@
 A snapshot has no cards, and a placement names only nodes. Without a record, each cycle could arrange the shares anew.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The reasons of pending gangs. A search reads few of them, so a scheduler may work them out on demand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 
 from reference.cluster import Reason

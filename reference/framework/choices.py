@@ -11,8 +11,6 @@ A *question* is a key that names a choice, so that a run which meets the choice 
 *lasting* if the real scheduler may keep its outcome in later runs, instead of drawing again.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 

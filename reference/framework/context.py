@@ -1,7 +1,5 @@
 """What a policy knows besides the cluster, and the record of a run that properties check."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Mapping
 from dataclasses import dataclass, field

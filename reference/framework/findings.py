@@ -1,7 +1,5 @@
 """What is wrong with a policy's behaviour although each of its placements is valid."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace

@@ -9,8 +9,6 @@ Clusters have one GPU amount per node, and ``Devices`` assigns it to devices: wh
 to the fullest with room. A pod that fits on no single device is spread over the emptiest ones.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A table is valid only for the input that it was made from, so the snapshots may 
 by equality, which is quick because the states of a run share the records that an event does not change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping
 from typing import Any, Final, cast
 

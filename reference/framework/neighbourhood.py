@@ -3,8 +3,6 @@
 The filters that read only the node are ``Node.why_not`` and ``node_state.short_of``.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import Final

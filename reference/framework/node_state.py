@@ -1,7 +1,5 @@
 """Resource accounting for one node, and the NodeResourcesFit filter."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Hashable, Mapping
 from typing import Final, Self

@@ -6,8 +6,6 @@ changes. Each change is returned once, in order. The scheduler numbers the pods,
 Scheduler and simulation account for resources separately, and tests validate every instant of the log.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

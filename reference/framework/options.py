@@ -1,7 +1,5 @@
 """Validates the options of a policy against the fields of its options class."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import typing

@@ -1,7 +1,5 @@
 """Queue maxima and maxapplications for policies without queues of their own: kube-scheduler and the heuristics."""
 
-from __future__ import annotations
-
 import copy
 from collections import Counter
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Builds the reason of a pending gang on an underlying cause."""
 
-from __future__ import annotations
-
 from reference.cluster import Reason, ReasonCode
 
 

@@ -9,8 +9,6 @@ Callers pass policies around by name, and look them up again later. A user's fun
 ``policy = get_policy(my_function)``, ``policy.name`` prints as "my_function", and ``get_policy(policy.name)`` finds it.
 """
 
-from __future__ import annotations
-
 import pkgutil
 import re
 from collections.abc import Callable

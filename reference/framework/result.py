@@ -1,7 +1,5 @@
 """The result type of the reference schedulers."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,8 +1,6 @@
 """kube-scheduler's score plugins, which Volcano also runs. Normalised scores range from 0 to 100."""
 # float: upstream computes three of these scores in floats; they only order nodes that fit
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Container, Iterable, Mapping, Sequence, Set

@@ -7,8 +7,6 @@ A simulation skips attempts that are sure to fail, and those must not shift late
 random numbers: a draw depends only on the seed, the time, and what is being decided.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Hashable, Sequence
 from typing import Protocol, runtime_checkable

@@ -1,7 +1,5 @@
 """A counter for schedulers that are copied or pickled. ``itertools.count`` allows neither."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 

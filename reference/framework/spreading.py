@@ -1,8 +1,6 @@
 """Shortcuts for the score of PodTopologySpread: which nodes need it, and which nodes it cannot tell apart."""
 # float: Volcano's scores are floats; they only order nodes that fit
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 

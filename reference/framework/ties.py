@@ -1,7 +1,5 @@
 """Ties between nodes, which kube-scheduler and Volcano break at random. Choices with the same outcome count once."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence

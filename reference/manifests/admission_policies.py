@@ -1,7 +1,5 @@
 """Admission policies are not evaluated, so each puts in doubt the gangs whose future requests it may match."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

@@ -14,8 +14,6 @@ as is ``diagnostics``, which collects warnings. A document is a `Field`: a value
 A file that the user has named must be one of these forms. In a folder, other documents are skipped with a warning.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster import Caveat, Effect

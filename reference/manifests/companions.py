@@ -1,7 +1,5 @@
 """The objects that a workload's controller creates beside the pods. If one is refused, it stops creating pods."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

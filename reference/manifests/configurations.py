@@ -1,7 +1,5 @@
 """Replaces a scheduler's configuration by that of another file, to run a policy under several settings."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Final

@@ -8,8 +8,6 @@ Users pass overlapping dumps, or an edited object beside a snapshot in order to 
     two manifests                            an error in a named file; in a folder the first counts, with a caveat
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster import Caveat, Effect

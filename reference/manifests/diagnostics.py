@@ -1,7 +1,5 @@
 """Collects the warnings, findings and caveats of the readers, and the source locations of queues and gangs."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@
 always the whole document with its place in a file, and ``root.value`` its plain content.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.manifests.core.objects import is_stored

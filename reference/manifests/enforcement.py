@@ -10,8 +10,6 @@ A cluster accepts a job whose request nothing enforces. Its pods then run beyond
     any queue or gang         meet a rule of their own scheduler   its reader, which calls `Unenforced.add`
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

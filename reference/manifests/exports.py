@@ -1,7 +1,5 @@
 """Recognises the exports of kube-scheduler-simulator and of KAI's snapshot plugin. Their objects have no ``kind``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -5,8 +5,6 @@ accepted. Those may be newer than our schemas. A caveat that ``is_about_input`` 
 optimum, and not only the cluster's own scheduler.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Sequence
 

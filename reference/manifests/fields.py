@@ -9,8 +9,6 @@ those. For example, a Volcano task's ``topologyPolicy`` gives:
 The text after the colon is the field's ``Consequence``: what the model does instead.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -15,8 +15,6 @@ A *workload* is the job or service that creates the pods. A *placeholder* is a p
 gang. A *template* stands for pods that do not exist yet. A *resource* is the plural by which the API names a kind.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence, Set
 from dataclasses import dataclass
 from typing import Final

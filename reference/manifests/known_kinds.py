@@ -1,7 +1,5 @@
 """The kinds of Kubernetes objects that are read, each with its API group. The core group is the empty string."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.manifests.autoscalers import compute_classes, karpenter

@@ -5,8 +5,6 @@ answer may be wrong. Many of those concern only some gangs: a mistake in a Resou
 namespace in doubt.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster import Cluster

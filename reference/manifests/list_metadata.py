@@ -5,8 +5,6 @@ therefore records its time and what it could not list, such as ``queues.scheduli
 marks a list that has further pages with ``continue``. Each gap becomes a caveat.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Finds the labels and annotations that ask for a queue or a gang where their scheduler does not look."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 

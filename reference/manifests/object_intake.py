@@ -7,8 +7,6 @@ Objects are numbered in reading order, which later breaks ties. ``is_named`` say
 file, and not just a folder that has it. A *stored* object comes from an API server.
 """
 
-from __future__ import annotations
-
 import itertools
 import unicodedata
 from collections.abc import Iterator, Mapping, Sequence

@@ -9,8 +9,6 @@ A pod that shares a GPU gets a whole one, unless ``shared_gpus`` is set. A node'
 The trace has no gangs, so identical pods are grouped in order of creation, with seeded random sizes from ``SIZES``.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ If the answer is about Volcano, the bound pods of kube-scheduler count as load, 
 although they may take room. The answer says so in a caveat, which names the option to ask about the other scheduler.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster import Caveat, Effect

@@ -1,7 +1,5 @@
 """Decides which requests an admission policy or its binding may match. ``matchConditions`` are CEL, and may be true."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

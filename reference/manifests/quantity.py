@@ -7,8 +7,6 @@ plain numbers are cores.
 Unlike in Kubernetes, GPUs are kept in thousandths, so ``500m`` stays half a device.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from typing import Final

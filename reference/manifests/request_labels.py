@@ -7,8 +7,6 @@ PodGroup. So those may have any label whose key occurs somewhere in the workload
 Only the keys that some policy selects by are kept. Most gangs then have equal labels, which are matched only once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 

@@ -1,8 +1,6 @@
 """Finds resource names and units that are probably mistakes."""
 
 # float: the similarity of names only
-from __future__ import annotations
-
 import difflib
 from collections.abc import Collection, Iterator
 from typing import Final, NamedTuple

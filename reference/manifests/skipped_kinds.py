@@ -1,7 +1,5 @@
 """Decides what to say about objects of kinds that are not read."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

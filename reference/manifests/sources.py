@@ -1,7 +1,5 @@
 """Reads the input files into a ``Collection``. A named file must be readable; a folder may hold other things too."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

@@ -5,8 +5,6 @@ starts. For example, a container that requests a GPU must have an equal limit. T
 often meet. Those that a shortened manifest causes, such as that of a missing image, are left out.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Reads zip and tar archives, such as support bundles, like the directories that they hold. Nothing is extracted."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

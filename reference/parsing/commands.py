@@ -1,7 +1,5 @@
 """Recognises the few container commands that say when a workload ends."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import re

@@ -1,7 +1,5 @@
 """Decompresses files within limits, so that a decompression bomb is refused before it fills the memory."""
 
-from __future__ import annotations
-
 import io
 import re
 from collections.abc import Iterator

@@ -13,8 +13,6 @@ needs one, because a dump has millions of values and few messages. ``roots`` mak
 A ``Position`` is a line and a column. A ``Spot`` is the YAML parser's record of a value's position and spelling.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

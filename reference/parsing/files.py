@@ -1,7 +1,5 @@
 """Finds and reads input files: directories, archives, standard input, pipes, compression and encodings."""
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import io

@@ -1,7 +1,5 @@
 """Recognises the files of a GitOps folder that are not manifests yet: Helm templates and kustomize patches."""
 
-from __future__ import annotations
-
 import enum
 import os
 import re

@@ -4,8 +4,6 @@ A name belongs here only if it is harmless in every meaning that people give it.
 are missing. Case, spaces and underscores do not matter.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.parsing.unread_columns import column_keys

@@ -4,8 +4,6 @@ A large Kubernetes List is decoded by msgspec in one pass, and each item is prun
 else, including a List with an error, goes to the strict parser of ``json_text``.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Iterator

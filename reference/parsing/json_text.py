@@ -1,7 +1,5 @@
 """The strict JSON parser. Positions are found by a second scan, and only when a message needs one."""
 
-from __future__ import annotations
-
 import bisect
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """Keeps the content of standard input, of pipes and of objects in memory, which a command may read several times."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lines, columns and paths for error messages."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 Only known fields are dropped, so a field that Kubernetes adds later still reaches the readers and can become a caveat.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from reference.parsing.commands import stand_in

@@ -1,7 +1,5 @@
 """Reads the content of a JSON or YAML file into documents."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from reference.parsing.document import Field

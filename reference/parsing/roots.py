@@ -10,8 +10,6 @@ A ``Position`` is a line and a column. A ``Spot`` is the YAML parser's record of
 and the spots of its children.
 """
 
-from __future__ import annotations
-
 from reference.parsing.document import Document, Field, ManifestError
 from reference.parsing.json_text import JsonPositions, parse_json
 from reference.parsing.position import START, Path, Position, Spot, SyntaxProblem

@@ -7,8 +7,6 @@ Aligned cells may be empty or contain spaces, so a word belongs to the column un
     gpu2   drained    fan to be replaced
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import itertools

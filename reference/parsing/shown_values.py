@@ -5,8 +5,6 @@ a manifest may have passwords in its variables and arguments, and errors end up 
 be secret is not quoted.
 """
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 from typing import Final

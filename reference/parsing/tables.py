@@ -1,7 +1,5 @@
 """CSV as programs and spreadsheets write it: commas, semicolons or tabs, with titles, notes and extra columns."""
 
-from __future__ import annotations
-
 import contextlib
 import csv
 import re

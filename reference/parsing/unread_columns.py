@@ -9,8 +9,6 @@ until the user maps it, or lists it with ``--column ignore=replicas``. What a na
 neither does a ``number`` that only counts the rows. With other values, it may say how many nodes or pods a row has.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Collection, Iterable, Mapping, Sequence

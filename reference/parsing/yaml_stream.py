@@ -4,8 +4,6 @@ The text is cut at document markers and between the items of a List. A cut insid
 leaves a piece that does not parse, and an alias may refer to another piece. In both cases the file is parsed whole.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import re

@@ -8,8 +8,6 @@ A dump has millions of scalars, and positions are needed only for a message. So 
 until one is asked for, and a mapping is made in one call from the flat list ``[key, value, key, value]``.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from decimal import Decimal

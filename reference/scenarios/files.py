@@ -1,7 +1,5 @@
 """Reads a scenario file and validates the fields that all systems share."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path

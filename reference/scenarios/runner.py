@@ -1,7 +1,5 @@
 """Runs scenarios against the reference schedulers."""
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 import pkgutil

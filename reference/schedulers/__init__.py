@@ -3,8 +3,6 @@
 ``ray`` is not a policy: an autoscaler decides which nodes to launch, not where pods go.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster import Cluster

@@ -1,7 +1,5 @@
 """Expresses topology constraints as one node label that a set of pods must share."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterable

@@ -14,8 +14,6 @@ depend on the resulting ties, which go to the first node.
 """
 
 # float: scores, as upstream has them; what fits is decided on integers
-from __future__ import annotations
-
 import enum
 import random
 from collections import Counter

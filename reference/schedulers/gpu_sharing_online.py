@@ -3,8 +3,6 @@
 FGD expects the pods that have been submitted so far, as of the last time that their number doubled.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from typing import ClassVar

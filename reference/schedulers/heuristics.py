@@ -10,8 +10,6 @@ By default the gangs behind it are still tried. With the option ``strict`` it bl
 The same packer also runs in simulations. Here all nodes and gangs arrive at time 0, and it runs for one cycle.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from types import MappingProxyType

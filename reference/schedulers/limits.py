@@ -1,7 +1,5 @@
 """The size limit of the reference schedulers."""
 
-from __future__ import annotations
-
 from reference.cluster import Cluster, Node, TaskGroup
 from reference.errors import InputError
 

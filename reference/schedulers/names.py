@@ -1,7 +1,5 @@
 """Collision-free names for groups and pods, for schedulers that have a single namespace."""
 
-from __future__ import annotations
-
 
 def part(name: str) -> str:
     """Escape the bars in ``name``, in the style of a JSON pointer."""

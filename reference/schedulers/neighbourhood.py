@@ -1,7 +1,5 @@
 """Reruns a scheduler when an admitted pod's affinity or spread relied on a gang that later lost its nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ An ``Autoscaler`` makes stateless decisions, and the ``Fleet`` applies them on t
 its type's launch time. The autoscaler runs at multiples of its interval, but only after a change or an idle timeout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol

@@ -1,7 +1,5 @@
 """What a finished run has assumed or changed, and its figures do not show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from reference.cluster import Caveat, Cluster

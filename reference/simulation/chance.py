@@ -4,8 +4,6 @@ Each stream is seeded by the run's seed and its own name. Streams are therefore 
 used, and all policies see identical arrivals and failures.
 """
 
-from __future__ import annotations
-
 import random
 
 _BITS = 64

@@ -4,8 +4,6 @@ Events at one instant are ordered by ``Rank``, so that room is freed before it i
 input therefore gives the same run.
 """
 
-from __future__ import annotations
-
 import enum
 import heapq
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The other policies start a gang only if the nodes have room for it. Kueue looks 
 admit every gang at once, whose pods would then hold the nodes piecemeal. So its quota is what the nodes have.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
 from typing import Final

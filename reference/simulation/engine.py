@@ -4,8 +4,6 @@ At each instant all due events are applied, and the scheduler cycles until nothi
 gang's work starts when its minimum is bound. If it loses a pod, it is resubmitted or follows its controller.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Sequence
 from contextlib import nullcontext

@@ -2,8 +2,6 @@
 
 # float: statistics of finished runs, which decide nothing
 
-from __future__ import annotations
-
 import functools
 import math
 import statistics

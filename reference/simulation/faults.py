@@ -1,7 +1,5 @@
 """Random failures of pods and nodes, drawn from named streams of the seed."""
 
-from __future__ import annotations
-
 import random
 
 from reference.simulation.chance import exponential_ms, stream

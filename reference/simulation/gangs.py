@@ -1,7 +1,5 @@
 """The life cycle of gangs in a run: bindings, starts, ends and failures."""
 
-from __future__ import annotations
-
 import itertools
 import operator
 from collections import defaultdict

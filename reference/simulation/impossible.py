@@ -1,7 +1,5 @@
 """Finds the jobs that do not fit even on the idle nodes. It only counts pods and amounts, so it may miss some."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 

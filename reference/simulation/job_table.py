@@ -1,7 +1,5 @@
 """The jobs of a run as a table, with one row for each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from decimal import Decimal
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The state of each job in a run."""
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ The first line is a header, and each other line an ``Entry``. Entries by the sim
 A scheduler's entries use its own event names, which ``specs/<system>/binding.py`` maps to its spec.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 An integral is updated only when its value changes, so the cost of an event does not grow with the cluster.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from fractions import Fraction

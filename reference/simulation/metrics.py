@@ -4,8 +4,6 @@ Time-weighted metrics cover the window from the first arrival until the last job
 are left waiting. Capacity excludes the cluster's own running pods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The transition model for a single run, in which jobs arrive and no state is visited twice."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace

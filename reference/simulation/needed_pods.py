@@ -1,7 +1,5 @@
 """Describes a workload of the transition model as one gang, which starts when it has the pods that it needs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -7,8 +7,6 @@ taints.
 
 # float: Ray takes the idle timeout in seconds; it decides no capacity
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from reference.cluster import MEMORY, PODS, VCORE, Constraints, Node, Operator

@@ -1,7 +1,5 @@
 """The settings of a simulation: failures, prices and the autoscaler."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

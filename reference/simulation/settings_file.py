@@ -1,7 +1,5 @@
 """Settings of a simulation as a JSON file; ``docs/placements/simulation.md`` lists the keys."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from decimal import Decimal

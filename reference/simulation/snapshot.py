@@ -7,8 +7,6 @@ Each workload is one of three things:
 - Other batch work that runs, such as a terminating pod or a pod outside the queues, only holds its room for a while.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster

@@ -1,7 +1,5 @@
 """Computes the metrics of a run from its jobs and meter."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from fractions import Fraction
 from typing import Final

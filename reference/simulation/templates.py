@@ -1,7 +1,5 @@
 """The controller that a simulated job follows: that of the gang which it copies, or the one that an option names."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import replace

@@ -5,8 +5,6 @@ have it at hand. The quick adapters explain nothing while they run, so their pol
 the end of the run.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

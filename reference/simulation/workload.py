@@ -1,7 +1,5 @@
 """The input of a simulation: timed jobs, node changes and pod failures."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from typing import ClassVar

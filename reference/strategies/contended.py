@@ -1,7 +1,5 @@
 """A Hypothesis strategy for clusters in which a scheduler has to choose between gangs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

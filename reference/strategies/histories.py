@@ -5,8 +5,6 @@ gangs, and arrive faster than they end, so they queue up and preempt each other.
 Long pauses let the cluster become idle, which is when a forgotten gang shows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final

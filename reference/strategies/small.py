@@ -1,7 +1,5 @@
 """All small clusters: few enough to run a policy on each, and with every level of a queue tree."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Validates evictions, and gives the cluster that remains after them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

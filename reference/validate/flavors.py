@@ -1,7 +1,5 @@
 """Validates Kueue's reservations: the quota of each flavor, and the nodes that a flavor allows."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Validates one gang (its minima and topology domains), and fractional requests on devices."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from reference.cluster import Application, CompositeGroup, Node, TaskGroup, TopologyConstraint

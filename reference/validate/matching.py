@@ -10,8 +10,6 @@ For example, for a pod with the nodeSelector ``pool=gpu`` and a node without tha
 lacks label pool=gpu of the nodeSelector".
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from reference.cluster import Constraints, Node, Operator, Requirement, TaintEffect

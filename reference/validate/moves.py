@@ -1,7 +1,5 @@
 """Validates moves by treating each as an eviction followed by a placement."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Kubernetes checks a pod only when it is scheduled, and a placement has no order.
 if no order of the pods could avoid it.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -13,8 +13,6 @@ A limit that running pods already exceed is a violation only if the placement ad
 priorities and preferences are not hard rules.
 """
 
-from __future__ import annotations
-
 import enum
 import itertools
 from collections import Counter

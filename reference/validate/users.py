@@ -1,7 +1,5 @@
 """Validates the limits of users and groups (``reference.cluster.Limit``)."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

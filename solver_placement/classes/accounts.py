@@ -1,7 +1,5 @@
 """Application and user limits: maxapplications of queues, and YuniKorn's limits for users and groups."""
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Hashable, Iterator

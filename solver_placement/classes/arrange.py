@@ -1,7 +1,5 @@
 """Exact bin packing of fractional requests (shares) onto the devices of one node."""
 
-from __future__ import annotations
-
 import bisect
 import functools
 from collections import Counter

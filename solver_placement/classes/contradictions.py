@@ -1,7 +1,5 @@
 """Find gangs whose inter-pod rules can never be met, by counting domains."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ For example, two gangs with equal pods are one class. The objective ``priority``
 priorities differ, so it gives each gang its priority as a tag.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 

@@ -5,8 +5,6 @@ variable per device. Bounds use dual feasible functions: if f(x) + f(y) + ... <=
 turns a node's shares into one linear row (Lueker 1983; Fekete and Schepers 2001).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Kueue's quota in the solver: the flavors that a gang may take, and the rows for each flavor and resource."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections import Counter

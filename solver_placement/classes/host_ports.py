@@ -1,7 +1,5 @@
 """Encodes host ports as pod anti-affinity within a node."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from dataclasses import replace

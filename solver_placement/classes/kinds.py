@@ -13,8 +13,6 @@ A `Detail` has the further needs of the objectives: it may give nodes a *tag* th
 pods, which may move and so do not count on their nodes. With ``PLAIN``, there are none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Add the nodes that an autoscaler may launch to the cluster."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Model each movable running pod as a gang of one that must be placed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace

@@ -7,8 +7,6 @@ placements. `to_packing` goes the other way, so that the search can start from a
 ``problem.py`` explains the words pattern, way and family.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping
 

@@ -4,8 +4,6 @@ A place is a node, or a class of nodes in the same domains. The rules match ``re
 ``allows`` is Kubernetes' check for one more pod, which is at least as strict.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence

@@ -3,8 +3,6 @@
 Every method and bound then handles it, and nodes stay in their classes despite distinct host names.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ minimum, and each domain of a required topology. A preferred topology adds one f
 without a domain. Pods beyond the minimum are not enumerated.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -8,8 +8,6 @@ Some resources, such as GPUs, are allocated by device. A request for less than o
 single device.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from solver_placement.answer import Unsound

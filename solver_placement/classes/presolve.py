@@ -4,8 +4,6 @@ These checks are cheap and certain: a task group that the nodes cannot hold, a g
 quota, or a gang without weight.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Container, Mapping, Sequence

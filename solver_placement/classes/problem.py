@@ -14,8 +14,6 @@ solution, and ``naming.py`` converts it to a placement. This follows the apply-a
 All arithmetic is on integers.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

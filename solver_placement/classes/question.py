@@ -1,7 +1,5 @@
 """A counted problem with the extra detail that its objectives and inter-pod rules need."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Queue limits as linear rows over gang classes: maxima, application counts and reservations."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reject implausibly large numbers, which usually mean a wrong unit, and name the field."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from gangproof.runtime.errors import UserError

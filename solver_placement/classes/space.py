@@ -3,8 +3,6 @@
 The unit of a resource is the greatest common divisor of its requests. Rounding capacities down to it loses nothing.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from collections.abc import Sequence

@@ -1,8 +1,6 @@
 """How often a study may call the solver. Unlike seconds, a number of calls gives the same answer on any machine."""
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass
 from typing import Final

@@ -9,8 +9,6 @@ Objectives are compared in order. The solver has one *phase* for each, or for ``
 A phase has the value of a placement, and a bound that no placement can beat.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from fractions import Fraction

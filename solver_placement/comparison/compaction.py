@@ -4,8 +4,6 @@ For several random node orders, bisection finds the shortest sufficient prefix (
 Google with Borg", EuroSys 2015). Nodes with running pods come first and always stay.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

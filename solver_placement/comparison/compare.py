@@ -17,8 +17,6 @@ wants, and how much of the time limit it has spent already, or wants to have lef
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace

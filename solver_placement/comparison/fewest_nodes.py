@@ -5,8 +5,6 @@ one of the same weight. That saves nodes by running less, which is no fault of t
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import suppress
 from dataclasses import replace

@@ -9,8 +9,6 @@ also fits beside the first 7. If it does not fit beside those 10, no equal gang 
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace

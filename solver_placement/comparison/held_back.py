@@ -9,8 +9,6 @@ the policy tried it. A gang that is over its quota in the end may have lacked on
 gangs took the quota. So a limit that the solver knows too is left to the solver, which asks at the turn.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 from typing import Final

@@ -1,7 +1,5 @@
 """Counts what is idle on the nodes that a gang may use: in all, and as whole places for its pods."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

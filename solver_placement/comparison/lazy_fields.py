@@ -3,8 +3,6 @@
 Such a field is given as ``Later(compute)``. Readers, ``==``, ``pickle`` and ``asdict`` only ever see its value.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable
 from typing import Any, NamedTuple

@@ -23,8 +23,6 @@ has the policy's placement, and the cluster as the policy had it. An `Allowance`
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final

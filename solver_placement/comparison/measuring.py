@@ -5,8 +5,6 @@ A `Baseline` is the question to the solver by which one placement is measured.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass, replace
 from fractions import Fraction

@@ -6,8 +6,6 @@ phase of the result, and the gap stays in the resource.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,8 +1,6 @@
 """Finds the fewest running pods that must move, so that stranded gangs fit beside those that a policy starts."""
 
 # float: seconds only
-from __future__ import annotations
-
 import itertools
 import math
 from collections import Counter

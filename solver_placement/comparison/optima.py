@@ -6,8 +6,6 @@ policies of which one evicts a pod, for example, two share a call of the solver,
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from solver_placement.answer import Solution

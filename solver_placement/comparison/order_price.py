@@ -5,8 +5,6 @@ optimum starts the other two. No placement that keeps the first has room for ano
 help. The price of the order is the optimum minus that best placement: 2 - 1 gangs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 

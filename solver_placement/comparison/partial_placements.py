@@ -5,8 +5,6 @@ out. If a policy has started ``a`` and refused ``b``, the pods of ``a`` run in t
 ``b`` wait. The solver's answer is then joined with those decisions again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

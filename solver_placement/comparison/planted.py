@@ -1,7 +1,5 @@
 """Random workloads that are known to fit, because each is built together with a placement of all its gangs."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Iterable, Sequence

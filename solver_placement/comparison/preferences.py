@@ -1,8 +1,6 @@
 """What the objectives of a comparison leave out: preferences that the input states, and moves of running pods."""
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -12,8 +12,6 @@ A regret is reported only if the solver has proved both optima. Otherwise that p
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import enum
 import math
 import time

@@ -11,8 +11,6 @@ placement of the whole input, in which ``d`` is pending because its turn comes l
 A *cell* is an ``Assignment``: the pods of one task group on one node.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace

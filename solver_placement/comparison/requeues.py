@@ -5,8 +5,6 @@ again while the largest job of its plan stays, and all that are as large. If no 
 The result often stops less than the first plan, but is not proved to stop the least.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace

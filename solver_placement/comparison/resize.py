@@ -1,7 +1,5 @@
 """Takes members from a waiting gang, together with everything else in the cluster that states its size."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ most 8 fit, the gap is 1/4.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction

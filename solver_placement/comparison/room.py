@@ -9,8 +9,6 @@ of two such pods cannot fit, although 8 GPUs are free in all. Slots of size 1 gi
 Quotas are counted likewise. Passing these tests does not show that a gang fits: fitting.py then asks the solver.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

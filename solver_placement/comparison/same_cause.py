@@ -1,7 +1,5 @@
 """Keeps the search for a smaller case to the cause that the input has."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from reference.cluster import Cluster, Placement, Reason, ReasonCode

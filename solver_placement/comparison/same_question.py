@@ -1,7 +1,5 @@
 """Whether two clusters have the same optimum by construction: they differ only in how a scheduler searches."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster import Cluster, Settings

@@ -1,7 +1,5 @@
 """The resource in which a loss is measured. ``gpu`` stands for the GPUs of all vendors, and ``cpu`` for ``vcore``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from fractions import Fraction
 from typing import Final

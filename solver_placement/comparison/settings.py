@@ -1,8 +1,6 @@
 """What the caller of a comparison says about the policies, and about what it wants to know."""
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ A pass removes one kind of item for as long as the predicate holds. It returns t
 removed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ keeps the cause of the loss while it drops gangs and nodes, so that the small ca
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -10,8 +10,6 @@ which the policy tried it. idle_room.py does the counting, and moves.py asks the
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial

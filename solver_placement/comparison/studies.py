@@ -9,8 +9,6 @@ Each function takes the policy's result so far, and returns it with more fields 
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass, replace
 from functools import cache

@@ -1,8 +1,6 @@
 """The worst gap of a policy that breaks ties at random."""
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -8,8 +8,6 @@ we record its *turns*: the moments at which the policy tried it, each with what 
 about one whole gang after the other. A *cell* is an ``Assignment``: the pods of one task group on one node.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, replace

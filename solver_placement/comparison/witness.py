@@ -5,8 +5,6 @@ and the solver proves the optimum. A large input starts from samples of its node
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import random
 import time
 from collections import deque

@@ -5,8 +5,6 @@ what the policy leaves out, and neither a solver nor an encoding of the policy i
 """
 
 # float: seconds, and the temperature
-from __future__ import annotations
-
 import math
 import random
 import time

@@ -12,8 +12,6 @@ The pods of a node form a doubly linked list, which begins at ``state.first_pod_
 """
 
 # float: scores and probabilities; what fits is decided on integers
-from __future__ import annotations
-
 import math
 
 from solver_placement.domains.scratch import Scratch, draw, draw_below

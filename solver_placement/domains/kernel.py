@@ -19,8 +19,6 @@ stands for no number. No function allocates memory or uses ``:=``, which Numba m
 """
 
 # float: scores and probabilities; what fits is decided on integers
-from __future__ import annotations
-
 import math
 
 from solver_placement.domains.gang_moves import insert_gang, remove_gang, undo_step

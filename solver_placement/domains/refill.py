@@ -10,8 +10,6 @@ is the problem, ``state`` the current placement, and ``scratch`` the working mem
 """
 
 # float: scores and probabilities; what fits is decided on integers
-from __future__ import annotations
-
 from solver_placement.domains.gang_moves import insert_gang
 from solver_placement.domains.region import drop_full_nodes, may_fit
 from solver_placement.domains.scratch import MAX_WAYS, Scratch, draw, draw_below

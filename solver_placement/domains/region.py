@@ -11,8 +11,6 @@ how a gang runs. It consists of *pieces*, each of which is ``count`` pods of one
 """
 
 # float: scores and probabilities; what fits is decided on integers
-from __future__ import annotations
-
 import math
 
 from solver_placement.domains.gang_moves import add_to_region, room_on

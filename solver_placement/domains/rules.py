@@ -1,7 +1,5 @@
 """Separates the rules that concern one gang alone from the rest of the problem."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

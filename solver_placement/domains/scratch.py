@@ -5,8 +5,6 @@ current length in ``counters``. For example, the nodes of a step are ``region[: 
 """
 
 # float: scores and probabilities; what fits is decided on integers
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

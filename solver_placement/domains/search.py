@@ -1,8 +1,6 @@
 """Runs the ruin-and-recreate search on a cluster, and bounds its result."""
 
 # float: seconds and temperatures
-from __future__ import annotations
-
 import itertools
 import time
 from collections.abc import Iterator, Mapping

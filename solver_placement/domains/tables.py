@@ -1,8 +1,6 @@
 """The problem and the state of the search as arrays, which compiled code can read."""
 
 # float: prices and sizes, which only order gangs and nodes
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -14,8 +14,6 @@ how to ``relax`` it, and ``lift``, the function that removes it from a cluster.
 ``app`` is always the gang to explain. It consists of *task groups* of identical pods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from reference.cluster import PODS, Application, Cluster, Queue, Resources

@@ -5,8 +5,6 @@ edited cluster: the gang must not fit under a blocking set alone, and the valida
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import enum
 import time
 from collections.abc import Iterable, Sequence

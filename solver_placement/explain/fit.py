@@ -5,8 +5,6 @@ tried one by one.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -3,8 +3,6 @@
 Of identical nodes, only as many are kept as the gang has pods.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

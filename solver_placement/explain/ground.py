@@ -3,8 +3,6 @@
 Amounts are 64-bit integers in the base units of ``reference.cluster.resources``. Larger ones are rejected.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """A `Constraint`: one rule that may block a gang, in words and with the edit of the cluster that lifts it."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ takes a smallest set that hits all known blocking sets. Either it is a correctio
 blocking set. Corrections therefore come smallest first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 

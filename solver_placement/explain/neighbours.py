@@ -4,8 +4,6 @@ Lifting a constraint must never make a gang fit less. So running pods that its a
 removed, and lifting a node selector also lifts the spread whose domains it defines.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -7,8 +7,6 @@ These are node selectors, node affinity, taints and cordons. One that excludes n
 its rules about nodes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

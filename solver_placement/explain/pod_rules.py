@@ -7,8 +7,6 @@ anti-affinity by hostname do not fit on 6 nodes, however much room those have.
 groups. A task group's ``neighbours`` are its labels and its rules about other pods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from reference.cluster import Application, Cluster, TaskGroup

@@ -4,8 +4,6 @@ For example, 8 GPUs are free, and the scheduler would give them to an earlier ga
 running, and so appear in the explanation.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Placement, RunningPod, TaskGroup

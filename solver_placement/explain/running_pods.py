@@ -6,8 +6,6 @@ and otherwise a queue. For example, the constraint "12 running pods of queue roo
 ``app`` is the waiting gang, and ``app.counts_as`` the name that its own running pods carry.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Callable, Iterator

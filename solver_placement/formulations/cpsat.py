@@ -1,7 +1,5 @@
 """The exact model over single nodes. Nodes of one class are ordered by their contents to break symmetry."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from itertools import pairwise

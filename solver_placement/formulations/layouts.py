@@ -3,8 +3,6 @@
 Each covers a *window*: the nodes, gang classes and pod classes that may change in a packing.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace

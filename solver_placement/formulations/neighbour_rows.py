@@ -1,7 +1,5 @@
 """Affinity, anti-affinity and topology spread as CP-SAT constraints on pod counts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from ortools.sat.python import cp_model

@@ -3,8 +3,6 @@
 This model has no symmetry. Surplus pods are allowed, so maximal patterns suffice for both objectives.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

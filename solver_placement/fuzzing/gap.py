@@ -1,8 +1,6 @@
 """Measures how far valid placements are from the optimum."""
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """Minimises a generated cluster field by field, after the coarse passes of ``comparison.shrink``."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import MISSING, fields, is_dataclass, replace

@@ -1,7 +1,5 @@
 """Minimises a history: first its events, then its cluster and gangs, and then its times."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final

@@ -1,8 +1,6 @@
 """Measures the losses by packing in generated clusters, and finds the smallest cluster that has one."""
 
 # float: seconds only
-from __future__ import annotations
-
 import itertools
 import random
 import time

@@ -1,7 +1,5 @@
 """Runs a policy on generated clusters and histories until one fails, and minimises that input."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Writes a history in the format trace/v1."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

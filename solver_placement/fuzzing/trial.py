@@ -1,8 +1,6 @@
 """Runs a policy on one cluster or through one history, and says what is wrong with its answers."""
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -1,8 +1,6 @@
 """A problem as NumPy arrays."""
 
 # float: copies of the counts for linear programs, which only guide
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import chain

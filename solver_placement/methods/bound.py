@@ -4,8 +4,6 @@ Chvátal-Gomory cuts recover some of the lost strength: a capacity row is divide
 is valid for each node and so for their sum.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -10,8 +10,6 @@ The models are imported where they are used, because loading OR-Tools takes long
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from types import MappingProxyType

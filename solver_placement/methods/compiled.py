@@ -1,7 +1,5 @@
 """Numba compilation. Only ``search`` imports this, so small inputs never load the compiler."""
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import inspect

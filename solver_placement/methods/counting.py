@@ -7,8 +7,6 @@ For example, two nodes have 8 GPUs each, and three gangs have one pod of 5 GPUs 
 three. But each node holds only one such pod, so the pool holds two, and a packing of two gangs is optimal.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from fractions import Fraction

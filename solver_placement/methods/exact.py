@@ -1,8 +1,6 @@
 """Solve one exact formulation in two phases: maximise the weight, then minimise the nodes at that weight."""
 
 # float: seconds only
-from __future__ import annotations
-
 from solver_placement.answer import Unsound
 from solver_placement.attempts import run
 from solver_placement.classes.packings import better

@@ -1,7 +1,5 @@
 """The result of a method."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from solver_placement.classes.problem import Packing, Problem

@@ -1,8 +1,6 @@
 """First-fit placement in several gang orders. The best result is the starting point of the other methods."""
 
 # float: shares order the gangs; what fits is decided on integers
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import numpy as np

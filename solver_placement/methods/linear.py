@@ -1,8 +1,6 @@
 """An incremental HiGHS linear program, re-solved from its last basis. Its results only guide the search."""
 
 # float: linear programs; bounds and packings are derived from them on integers elsewhere
-from __future__ import annotations
-
 from typing import Any
 
 import highspy

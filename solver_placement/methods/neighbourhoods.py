@@ -1,8 +1,6 @@
 """Choose the nodes that a neighbourhood search step empties and refills."""
 
 # float: probabilities only
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import compress
 

@@ -6,8 +6,6 @@ search.
 """
 
 # float: prices, work and seconds; bounds are computed, and packings checked, on integers
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Callable, Sequence

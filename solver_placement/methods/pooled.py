@@ -5,8 +5,6 @@ program. Node values are recomputed here, so the bound is valid whatever the lin
 """
 
 # float: prices; ``prices.bound_at`` rounds them to the safe side
-from __future__ import annotations
-
 import numpy as np
 
 from solver_placement.classes.problem import Problem

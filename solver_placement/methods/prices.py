@@ -7,8 +7,6 @@ Both phases maximise a *score*: the weight or, if a weight of ``at_least`` is re
 """
 
 # float: prices; they are rounded to the safe side before a bound is computed
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

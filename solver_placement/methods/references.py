@@ -6,8 +6,6 @@ This is the only module that uses Numba's private names.
 
 # Numba's extension API has no type annotations.
 # mypy: disable-error-code="no-untyped-call, untyped-decorator, override"
-from __future__ import annotations
-
 from typing import Any
 
 import numba

@@ -7,8 +7,6 @@ If no gang can vary its pods, the amount is just another weight. The solver then
 weight, which are much faster than those for other objectives.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

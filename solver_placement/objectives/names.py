@@ -1,7 +1,5 @@
 """The phases of each named objective. solver_placement/README.md defines them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import MappingProxyType

@@ -4,8 +4,6 @@ A task that runs without a break is busy, on average, half its duration after it
 machine that may preempt. Serving the smallest area first then gives the least sum of mean busy times.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Sequence
 from typing import Final

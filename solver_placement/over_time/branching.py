@@ -6,8 +6,6 @@ solves the last job, then the last two, and so on. Each optimum is a bound in th
 
 # float: deadlines in seconds
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from typing import Final

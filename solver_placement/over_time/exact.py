@@ -4,8 +4,6 @@ Amounts that are too large for the solver are rounded down, which excludes no sc
 the true amounts. If it overloads a capacity, that overload is ruled out exactly and the search is repeated.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import time

@@ -2,8 +2,6 @@
 
 # float: random numbers only choose the moves
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

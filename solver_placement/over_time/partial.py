@@ -5,8 +5,6 @@ A partial schedule is one row: the fields below, the start of each job, and a pr
 fits at its start fits until its end.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 import numpy as np

@@ -7,8 +7,6 @@ Anbil, 2000) improves the prices, on intervals that are halved from stage to sta
 
 # float: prices only give a bound, from which more than the rounding error is subtracted
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Sequence

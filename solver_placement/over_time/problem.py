@@ -3,8 +3,6 @@
 A bin is a node. If all pods ask for the same, a bin is a pool of slots on all nodes that no rule tells apart.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

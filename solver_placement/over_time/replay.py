@@ -1,7 +1,5 @@
 """A schedule that is fixed in advance: its validation, and the scheduler that plays it in a simulation."""
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Iterator, Mapping, Sequence

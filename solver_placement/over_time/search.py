@@ -2,8 +2,6 @@
 
 # float: temperatures and rates of progress, which decide no capacity
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from typing import Final

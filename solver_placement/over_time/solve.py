@@ -2,8 +2,6 @@
 
 # float: time limits in seconds
 
-from __future__ import annotations
-
 import heapq
 import time
 from collections import Counter

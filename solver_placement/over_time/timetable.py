@@ -5,8 +5,6 @@ resources and cards of each bin. A job holds the rows of ``uses`` from ``FIRST``
 are its limits, and the others depend on its bins. A row without a column records a count of pods on a bin.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

@@ -4,8 +4,6 @@ If running pods may move, it makes room by moving a few that fit elsewhere.
 """
 
 # float: sizes order gangs and nodes; what fits is decided on integers
-from __future__ import annotations
-
 import functools
 import heapq
 from collections import Counter

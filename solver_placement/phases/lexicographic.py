@@ -5,8 +5,6 @@ bounds from the relaxation or column generation, and improves a greedy packing b
 """
 
 # float: shares of the time only
-from __future__ import annotations
-
 import itertools
 import math
 import random

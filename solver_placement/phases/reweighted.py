@@ -5,8 +5,6 @@ that sum minus the earlier phases' values bounds this phase (Lagrangian relaxati
 values).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from fractions import Fraction

@@ -1,8 +1,6 @@
 """Choose the next window of the neighbourhood search, and the patterns for its nodes."""
 
 # float: fullness only orders nodes
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Run all scopes, and write ``results.json`` and this folder's README.md."""
 
-from __future__ import annotations
-
 import json
 import sys
 import time

@@ -4,8 +4,6 @@ Plain gangs go to every reference scheduler and heuristic. Inter-pod rules, topo
 the size go only to kube-scheduler.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Mapping
 from types import MappingProxyType

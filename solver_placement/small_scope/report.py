@@ -1,7 +1,5 @@
 """Renders the results as this folder's README.md."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any

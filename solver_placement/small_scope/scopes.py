@@ -3,8 +3,6 @@
 Units are small, because only the ratio of pods to nodes matters. Each scope varies one feature.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Each world runs under every order of its nodes, gangs, groups and pods. A policy
 never. The smallest world of each failing kind is kept as a witness.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any

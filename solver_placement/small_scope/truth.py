@@ -4,8 +4,6 @@ A placement is valid if its pods can be added in some order, each passing the fi
 only with inter-pod rules. No code is shared with the schedulers or the solver.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Sequence

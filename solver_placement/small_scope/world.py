@@ -1,7 +1,5 @@
 """A world: a few nodes, and gangs of a few pods."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace

@@ -6,8 +6,6 @@ It sees each parameter as the function does, except that a table is always a tup
 ``sum(capacity)`` is 6.
 """
 
-from __future__ import annotations
-
 import contextlib
 import contextvars
 import enum

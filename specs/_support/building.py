@@ -1,7 +1,5 @@
 """Builds a spec again at other values of its parameters, as proofs, draws and ranges do."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -10,8 +10,6 @@ file, and users may build or copy that directly. ``ray`` calls it, and applies o
 today's scheduler has made. Both are marked, but only the outer call counts.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import gc

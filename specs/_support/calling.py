@@ -7,8 +7,6 @@ a fault of gangproof or end up in the answer. A division by zero in line 12 beco
 The machine then learns its parameters and their defaults, which the heading of an answer and stored files need.
 """
 
-from __future__ import annotations
-
 import inspect
 import sys
 import traceback

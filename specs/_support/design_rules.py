@@ -1,7 +1,5 @@
 """The rules of the upstream designs, which specs cite by ID. docs/reference/designs.md maps them to the specs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

@@ -4,8 +4,6 @@ The function behind a bundled name has other defaults, and computes with its siz
 value. Both apply the variations through the machine.py of the spec.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Mapping
 from importlib import import_module

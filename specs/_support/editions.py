@@ -4,8 +4,6 @@ A spec with editions is one function with an ``edition`` parameter and the param
 that differs between editions has `by_edition` as its default.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass

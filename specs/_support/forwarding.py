@@ -1,7 +1,5 @@
 """Gives a spec function with ``**sizes`` the parameters of the spec to which it passes them."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import inspect

@@ -1,7 +1,5 @@
 """Reads what the parameters of a bundled spec mean from the tables in its README."""
 
-from __future__ import annotations
-
 import importlib.resources
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Loads the mutants of a shipped spec, or those that ``MUTANTS`` lists in a user's file or notebook."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Finds a user's spec that lies in a Python package, without importing anything."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import importlib.util

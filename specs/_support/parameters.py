@@ -3,8 +3,6 @@
 A parameter is an int, a bool, an enum or a tuple of those, as in ``policy=fair size=3,2``.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -8,8 +8,6 @@ design.py that it is built on can. So the parameters decide:
     yunikorn, with another machine    ->  an error that says why
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 A variation may reach what its base does not, so a formula about reachability never removes an action or a property.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Runs a spec's file again in a new namespace, so that its function remembers no earlier call."""
 
-from __future__ import annotations
-
 import builtins
 import functools
 import inspect

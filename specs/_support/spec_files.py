@@ -5,8 +5,6 @@ is annotated ``-> Machine``, or else its one machine, or else its one function. 
 source, so an edit counts at once.
 """
 
-from __future__ import annotations
-
 import contextlib
 import importlib.util
 import inspect

@@ -1,7 +1,5 @@
 """Says in words what a machine models. Its name does not: ``ray``, its design.py and a user's copy all have one."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections.abc import Iterable, Mapping

@@ -6,8 +6,6 @@
 With ``quota=2``, an answer would name that value, and be about the quota of 3.
 """
 
-from __future__ import annotations
-
 import functools
 import inspect
 from collections.abc import Callable, Container

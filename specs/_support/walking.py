@@ -1,7 +1,5 @@
 """Steps through a spec by action name, so that a binding can follow running code."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterable, Mapping
 from typing import ClassVar

@@ -3,8 +3,6 @@
 Variations find a guard by its source text, so the guards use plain names instead of attributes of ``s``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from model.language import (

@@ -6,8 +6,6 @@ drains it, and only stopped instances are terminated, so each state of the shutd
 from the table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -8,8 +8,6 @@ type. Real pods take their placeholders' places at once; the ``yunikorn`` spec m
 Applications are numbered in the order of submission.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from model.language import Machine, by_size

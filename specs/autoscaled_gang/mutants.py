@@ -1,7 +1,5 @@
 """Mutants of the autoscaled gang spec, at least one for each property."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from model.language import Expr, Op

@@ -1,7 +1,5 @@
 """The properties of the queue and of the instances."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from model.language import (

@@ -1,7 +1,5 @@
 """The sorts, variables and helpers of the autoscaled gang spec."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

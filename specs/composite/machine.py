@@ -4,8 +4,6 @@ The root's candidate placements are blocks, and a group's are the racks of the c
 a fixed order, without backtracking. Each candidate's result is kept on its own racks until the best is chosen.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from model.language import Machine, all_, any_, by_size, implies, ite, require, sum_, when

@@ -1,7 +1,5 @@
 """Mutants of the composite spec, at least one for each property."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language import Machine, all_, implies, ite, require

@@ -3,8 +3,6 @@
 They read the variables and call no helper of the guards, so that a slip in a helper cannot change a property too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from model.language import Expr, after, all_, any_, count_, ite, min_, sum_

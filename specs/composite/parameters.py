@@ -1,7 +1,5 @@
 """The composites between the root and the leaf groups of the composite spec."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass

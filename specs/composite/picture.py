@@ -1,7 +1,5 @@
 """A state of the composite spec as a cluster."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from model.scene import Scene

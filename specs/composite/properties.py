@@ -1,7 +1,5 @@
 """Properties of the composite spec."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, after, all_, among, any_, count_, implies, ite, min_, sum_
 from model.language.terms.components import Action
 from specs._support.reachability import reachable_if

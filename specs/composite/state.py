@@ -1,7 +1,5 @@
 """The state of the composite spec."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Sequence
 

@@ -5,8 +5,6 @@ group also wait for each other. PostFilter rejects a whole gang when one of its 
 timeout. The gang then releases its slots and backs off. Every pod takes one slot.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 

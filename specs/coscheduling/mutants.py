@@ -1,7 +1,5 @@
 """Mutants of the coscheduling spec: bugs reported in scheduler-plugins, Koordinator and KubeRay, and seeded faults."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language import Machine, require

@@ -5,8 +5,6 @@ placeholders one by one; a partly reserved one may time out and lose all; a comp
 real pods and finishes.
 """
 
-from __future__ import annotations
-
 import enum
 from functools import partial
 

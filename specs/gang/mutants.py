@@ -1,7 +1,5 @@
 """Mutants of the gang spec, one for each property."""
 
-from __future__ import annotations
-
 from model.language.mutation import disabled, drop_guard, with_update, without_update
 from specs.gang.machine import AppState, gang
 from specs.mutant import Mutant

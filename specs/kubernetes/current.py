@@ -1,7 +1,5 @@
 """The scheduler's code of v1.37.2, as a variation of the design."""
 
-from __future__ import annotations
-
 from model.language import Machine, Variation, ite, require, when
 from specs.kubernetes.design import Node, PodGroup, Queue
 from specs.kubernetes.faults import forget_pod

@@ -1,7 +1,5 @@
 """What can go wrong around the design, one variation each."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Variation, all_, among, any_, implies, require, sum_, when
 from specs.kubernetes.design import Node, PodGroup, Queue
 

@@ -3,8 +3,6 @@
 `specs.kubernetes.unequal_pods` is a machine of its own, because it has a state for each pod.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from model.language import Machine, Variation

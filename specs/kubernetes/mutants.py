@@ -1,7 +1,5 @@
 """Mutants of the kubernetes spec: upstream bugs, and at least one fault for each property."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language import Machine, Variation, all_, first, ite, min_, require, sum_

@@ -1,7 +1,5 @@
 """The parameters of the kubernetes spec and their validation."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """A state of the kubernetes spec as a cluster."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Other clusters than the design's, as variations: one without the feature gate, and nodes with a second resource."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

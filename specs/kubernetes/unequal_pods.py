@@ -3,8 +3,6 @@
 The rest of the spec counts identical pods. Here each pod has its own state, and a cycle is one step.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Sequence
 

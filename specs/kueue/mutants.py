@@ -1,7 +1,5 @@
 """Mutants of the kueue spec: upstream bugs, and at least one fault for each property."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language import Expr, Machine, all_, any_, implies, require

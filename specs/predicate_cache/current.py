@@ -1,7 +1,5 @@
 """The two ways in which today's Volcano bypasses the cache, as variations of the design."""
 
-from __future__ import annotations
-
 from model.language import Machine, Variation
 from specs.predicate_cache.design import Annotation
 

@@ -1,7 +1,5 @@
 """The editions of the predicate_cache spec, and the limits of its parameters."""
 
-from __future__ import annotations
-
 import enum
 
 from specs._support.parameters import check_size

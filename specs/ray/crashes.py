@@ -7,8 +7,6 @@ rows are cleared by the restart and not by the crash, because they also stand fo
 # The names in `Variation.state` have no static types.
 # mypy: warn-return-any=False
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Variation, after, all_, implies, require, weak
 from specs.ray.design import Instance, Loop, S
 from specs.ray.edits import LIVENESS, make_mandatory, stated

@@ -1,7 +1,5 @@
 """Edits that several variations share. An earlier variation may have added or removed the parts that they name."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What else can happen to a cluster, as variations of the design."""
 
-from __future__ import annotations
-
 from model.language import Machine, Variation, among, choose, count_, require
 from specs.ray.design import Instance, Loop, Node, S
 from specs.ray.edits import LIVENESS, has_action, stated

@@ -1,7 +1,5 @@
 """The life cycle of an instance as plain data, for log readers, pictures, bindings and other specs."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from specs.ray.current import CHANGED_TRANSITIONS

@@ -1,7 +1,5 @@
 """The full spec `ray`, which combines the design with the variations that its parameters select."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from model.language import Machine, Variation

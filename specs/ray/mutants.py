@@ -1,7 +1,5 @@
 """Mutants of the ray spec: upstream bugs, and seeded faults so that each property has one."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from specs.mutant import Mutant

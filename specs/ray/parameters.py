@@ -1,7 +1,5 @@
 """The parameters of the ray spec and their validation."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass

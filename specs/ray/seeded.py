@@ -1,7 +1,5 @@
 """Seeded faults for the properties that no upstream bug violates."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -3,8 +3,6 @@
 # The names in `Variation.state` have no static types.
 # mypy: warn-return-any=False
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from model.language import Expr, Machine, Operand, Variation, all_, count_, implies, require

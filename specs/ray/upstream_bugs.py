@@ -3,8 +3,6 @@
 Scopes use ``repaired`` where the current edition would otherwise violate a property. See "Findings" in README.md.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Mutants of the reservation spec. Each drops one guard."""
 
-from __future__ import annotations
-
 from model.language.mutation import drop_guard
 from specs.mutant import Mutant
 from specs.reservation.design import reservation

@@ -3,8 +3,6 @@
 `without_namespaces` is today's order of jobs. Each of the others causes a finding, and leaving it out is the repair.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import cast
 

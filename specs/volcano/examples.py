@@ -1,7 +1,5 @@
 """The design's examples and tables: all jobs wait from the start, and none ends during the only session."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, cast
 

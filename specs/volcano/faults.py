@@ -3,8 +3,6 @@
 The scheduler takes the safest course that the design allows. current.py has what Volcano does instead.
 """
 
-from __future__ import annotations
-
 from typing import cast
 
 from model.language import Expr, Machine, Variation, after, all_, implies, ite, require, strong, sum_

@@ -1,7 +1,5 @@
 """Mutants of the volcano spec: upstream bugs, and at least one fault for each property."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The parameters of the volcano spec, and the jobs that each layout has."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, fields

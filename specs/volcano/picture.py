@@ -1,7 +1,5 @@
 """A state of the volcano spec as a cluster."""
 
-from __future__ import annotations
-
 from collections import Counter
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """The design without one of its parts. The part's variables go too, so that states and traces stay short."""
 
-from __future__ import annotations
-
 from model.language import Machine, Variation
 
 

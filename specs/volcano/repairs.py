@@ -1,7 +1,5 @@
 """The repair that changes the design. The other findings are repaired by leaving out a variation of current.py."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import cast
 

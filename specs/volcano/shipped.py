@@ -1,7 +1,5 @@
 """Namespace fair share as Volcano released it in 2019, as a variation of the design."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Variation, all_, any_, implies, sum_
 from specs.volcano.design import Job, Namespace, Queue
 

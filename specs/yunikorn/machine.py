@@ -4,8 +4,6 @@ The design edition combines design.py with variations.py. The current edition ha
 compares the two.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from model.language import Machine, Variation

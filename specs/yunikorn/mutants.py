@@ -1,7 +1,5 @@
 """Mutants of the design, at least one for each rule and property. ``MUTANTS`` also has those of the current edition."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language import Machine, Variation, first, require

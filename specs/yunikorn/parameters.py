@@ -1,7 +1,5 @@
 """The parameters of the yunikorn spec that `design` lacks, and the validation of its sizes."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A state of the design as a cluster."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

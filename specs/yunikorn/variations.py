@@ -1,7 +1,5 @@
 """Variations of the design. Each takes a machine of `design`, or a variation of one. machine.py combines them."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Table, Variation, all_, any_, implies, ite, min_, require, sum_
 from specs.yunikorn.design import App, Policy, excuse_unreached
 

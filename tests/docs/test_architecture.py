@@ -1,7 +1,5 @@
 """ARCHITECTURE.md stays true: it names every room of the house, and every path in it exists."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The console examples in the documentation print what their pages show."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The tables that docs/reference/designs.md links to have every design rule, as the specs cite it."""
 
-from __future__ import annotations
-
 import re
 
 from specs._support.design_rules import RULES

@@ -1,7 +1,5 @@
 """The page on scenarios lists exactly what the readers take: given an unknown name, each says which ones it knows."""
 
-from __future__ import annotations
-
 import importlib
 import json
 import re

@@ -1,7 +1,5 @@
 """What docs/placements/simulation.md shows is what the commands print, and what it says of files can be read."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The site builds, and has no broken link."""
 
-from __future__ import annotations
-
 import runpy
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The liveness property that the tutorial shows, added to the spec that it builds."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from pathlib import Path

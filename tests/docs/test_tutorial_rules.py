@@ -1,7 +1,5 @@
 """The rules of the reference: everyday Python and the core's words work, and the rest is an error with its line."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The outputs in the introductory pages support their text. test_pages.py checks that they are current."""
 
-from __future__ import annotations
-
 import contextlib
 import runpy
 from pathlib import Path

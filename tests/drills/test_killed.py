@@ -1,7 +1,5 @@
 """After kill -9 at any moment, work goes on to the same answer, and unfinished files do not pile up."""
 
-from __future__ import annotations
-
 import os
 import signal
 import time

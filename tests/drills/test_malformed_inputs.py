@@ -1,7 +1,5 @@
 """Fuzzed inputs get an answer or a message, never a traceback. GANGPROOF_DRILL_SEED draws others."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Little memory, a full disk, a read-only home, no fonts, a shared cache. Disks are real mounts in a namespace."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

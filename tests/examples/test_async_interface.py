@@ -1,7 +1,5 @@
 """The example matches its README: each kind of delivery violates the property in its row, with that trace."""
 
-from __future__ import annotations
-
 import functools
 import re
 

@@ -1,7 +1,5 @@
 """The examples give the results in their READMEs, and a copied design works by itself."""
 
-from __future__ import annotations
-
 import json
 import runpy
 import subprocess

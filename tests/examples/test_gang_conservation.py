@@ -1,7 +1,5 @@
 """The two commands of examples/gang-conservation."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

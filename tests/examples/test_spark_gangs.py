@@ -1,7 +1,5 @@
 """The example says what its README promises: greedy admits one gang, the optimum two, and why."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

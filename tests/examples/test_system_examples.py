@@ -1,7 +1,5 @@
 """The examples of Volcano, Kueue, Kubernetes and Ray are what their READMEs say, and the commands there run."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A spec as a user writes it, a browser, and the clock of cluster searches."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The plugin, in the pytest run of a user's project."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """``gangproof.testing``: the assertions and their failure messages."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path
 

@@ -4,8 +4,6 @@ On Linux a new process inherits the peak of the one that starts it, and pytest's
 small Python process starts the command, and reports on it.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Starts the driver in examples/real-ray with the Ray releases that `make peer-ray` installs."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import json

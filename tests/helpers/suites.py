@@ -1,7 +1,5 @@
 """A pytest plugin that puts each test in exactly one suite, by its marks alone, and selects among the suites."""
 
-from __future__ import annotations
-
 import zlib
 from collections import defaultdict
 

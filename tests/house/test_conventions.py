@@ -1,7 +1,5 @@
 """Conventions that a reader relies on: docstrings, no floats where capacity is decided, no local paths."""
 
-from __future__ import annotations
-
 import ast
 import os
 import re

@@ -1,7 +1,5 @@
 """Templates and schemas are in the wheel: an editable install finds them even where they are not."""
 
-from __future__ import annotations
-
 import tomllib
 
 from tests.helpers.house.sources import PACKAGES

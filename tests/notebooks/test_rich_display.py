@@ -1,7 +1,5 @@
 """What verdicts, traces, machines and placements show in a notebook."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from html import escape
 

@@ -1,7 +1,5 @@
 """Idle resources are those that a gang could have used."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """During and after a run of CP-SAT, Ctrl-C is a KeyboardInterrupt, as a notebook's kernel needs it."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

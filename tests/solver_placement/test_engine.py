@@ -1,7 +1,5 @@
 """CP-SAT's results are exact, and it only sees small numbers."""
 
-from __future__ import annotations
-
 import itertools
 import random
 import time

@@ -1,7 +1,5 @@
 """Valid inputs at the edges: very many classes or shares, devices that are full or overcommitted, a poor machine."""
 
-from __future__ import annotations
-
 import errno
 import random
 import time

@@ -1,7 +1,5 @@
 """Kueue's quota per flavor in the solver, the comparison and the explanation."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Iterator

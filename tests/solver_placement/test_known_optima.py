@@ -1,7 +1,5 @@
 """Published optima: bin packing is placing single pods on equal nodes, all of them, on the fewest."""
 
-from __future__ import annotations
-
 import json
 from itertools import islice
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A production cluster's trace: an answer with a bound, in the time that was given."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 from pathlib import Path
 

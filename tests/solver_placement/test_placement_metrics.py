@@ -1,7 +1,5 @@
 """Metrics, heuristics with devices, compaction and plots, on worked examples and against the validator."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 from pathlib import Path
 from xml.etree import ElementTree

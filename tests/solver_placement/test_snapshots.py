@@ -1,7 +1,5 @@
 """The solver and the comparison on busy clusters, against every placement that the validator accepts."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Compare the solver with enumeration and with greedy placements, and check its invariances."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from unittest import mock

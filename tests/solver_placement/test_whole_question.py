@@ -1,7 +1,5 @@
 """Compare the solver with enumeration for each feature beyond plain gangs."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The designs, and users' variations of them, have proofs for any size. The first tutorial proves an edited copy."""
 
-from __future__ import annotations
-
 import importlib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`bench/specs.py` covers every edition of every shipped spec, and has a large scope for each."""
 
-from __future__ import annotations
-
 import importlib.util
 from types import ModuleType
 

@@ -1,7 +1,5 @@
 """Every property of a bundled spec cites a design rule or an upstream report."""
 
-from __future__ import annotations
-
 import contextlib
 import importlib
 from collections.abc import Iterable, Iterator

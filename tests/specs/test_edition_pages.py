@@ -1,7 +1,5 @@
 """The editions.md pages match the specs' current results."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Each finding has a complete page, is in the index, and is shown by the command that its page names."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

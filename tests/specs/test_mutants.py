@@ -1,7 +1,5 @@
 """Every property of every shipped spec is violated by a mutant, in a scope where the spec itself holds."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The mutants of a spec differ from each other, from the spec, and from its other editions."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Every listed report on Volcano, Kueue and Koordinator has a mutant, a finding, or a reason for neither."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

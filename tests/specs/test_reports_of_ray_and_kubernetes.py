@@ -1,7 +1,5 @@
 """Every listed report on Ray, KubeRay, Kubernetes and related schedulers has a mutant or a reason for none."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from pathlib import Path

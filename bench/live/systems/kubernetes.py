@@ -1,7 +1,5 @@
 """Kubernetes with PodGroups: kube-scheduler, and the Job controller that creates groups."""
 
-from __future__ import annotations
-
 from random import Random
 
 from bench.live.client import Object, make

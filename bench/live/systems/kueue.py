@@ -1,7 +1,5 @@
 """Kueue with its webhooks, and kube-scheduler."""
 
-from __future__ import annotations
-
 import time
 from random import Random
 

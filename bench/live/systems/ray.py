@@ -5,8 +5,6 @@ idle nodes that the one before it has left. The idle timeout is long, and is sho
 no timeout passes early on a slow machine.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Volcano's scheduler, controllers and webhooks."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 

@@ -1,7 +1,5 @@
 """YuniKorn's scheduler and admission controller."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 

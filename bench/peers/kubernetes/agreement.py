@@ -4,8 +4,6 @@ python -m bench.peers.kubernetes.agreement record FILE --first 0 --count 1000
 python -m bench.peers.kubernetes.agreement score FILE
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Random small clusters as Kubernetes objects. Every choice is a `randint`, so Hypothesis can shrink it."""
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import json

@@ -9,8 +9,6 @@ Programs are looked up in the directories of `GANGPROOF_KUBERNETES_BIN` (a searc
 `make peer-kubernetes` puts them, then on `PATH`.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

@@ -1,7 +1,5 @@
 """Run a case on the real scheduler. A driver returns the node of every pod that is left, "" if it is pending."""
 
-from __future__ import annotations
-
 import random
 import sys
 import time

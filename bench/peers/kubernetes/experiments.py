@@ -3,8 +3,6 @@
 python -m bench.peers.kubernetes.experiments > tests/data/kubernetes/experiments.json
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator

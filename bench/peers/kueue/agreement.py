@@ -4,8 +4,6 @@ python -m bench.peers.kueue.agreement record FILE --first 0 --count 300
 python -m bench.peers.kueue.agreement score FILE
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import json

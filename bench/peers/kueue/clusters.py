@@ -1,7 +1,5 @@
 """Random small Kueue clusters, as Kubernetes objects."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from random import Random

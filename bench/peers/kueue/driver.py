@@ -1,7 +1,5 @@
 """Runs the real Kueue (`make peer-kueue`) on a list of objects, against an API server on loopback."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import time

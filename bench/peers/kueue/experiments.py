@@ -3,8 +3,6 @@
 python -m bench.peers.kueue.experiments > tests/data/recorded/kueue-experiments.json
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -4,8 +4,6 @@ A line has the seed and the digest of a cluster from clusters.py, and each disti
 ``admitted`` gangs (they got a pod and have their minimum), the ``nodes`` of each gang's new pods, and ``victims``.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

@@ -4,8 +4,6 @@ Prints one List a line. tests/data/recorded/volcano.jsonl has the real scheduler
 change to the sequence of random draws needs a new recording.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import sys

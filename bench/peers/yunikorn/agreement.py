@@ -4,8 +4,6 @@ Each line of FILE has the core's commit, a seed of ``clusters.generate``, a chec
 outcomes of several runs.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

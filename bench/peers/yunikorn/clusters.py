@@ -1,7 +1,5 @@
 """Generates small, contended YuniKorn clusters as Kubernetes objects. A seed always gives the same cluster."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """Changes to parsed documents. Unchanged parts are shared, so comparing the old value with the new one is cheap."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Final

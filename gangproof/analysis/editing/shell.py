@@ -1,7 +1,5 @@
 """Writes commands that a user pastes into a POSIX shell."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The user's input, which can be read again with changes."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Iterable, Iterator, Mapping, Sequence

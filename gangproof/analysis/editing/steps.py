@@ -1,7 +1,5 @@
 """The commands that apply a change to a running cluster."""
 
-from __future__ import annotations
-
 import enum
 import hashlib
 import shlex

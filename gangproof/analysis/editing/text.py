@@ -3,8 +3,6 @@
 YAML has forms that this does not understand, so callers parse the result and compare it with the intended value.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import re

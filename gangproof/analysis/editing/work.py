@@ -1,7 +1,5 @@
 """The objects behind a gang, and what deleting or resubmitting them does."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final

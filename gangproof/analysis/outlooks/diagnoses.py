@@ -13,8 +13,6 @@ will help.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence

@@ -9,8 +9,6 @@ The searches keep their own findings, in ``Analysis.starts``.
 """
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Final

@@ -13,8 +13,6 @@ and a doubtful one in which it waits behind work that may or may not end.
 If the search was not complete, ``wait``, ``never`` and ``stuck`` are only likely.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from gangproof.analysis import advice, growth

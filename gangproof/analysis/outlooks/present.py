@@ -5,8 +5,6 @@ scheduler's next cycle, and lose them to an eviction in the one after. It then n
 that the snapshot suggests.
 """
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import Final
 

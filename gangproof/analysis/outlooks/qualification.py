@@ -5,8 +5,6 @@ policy that we cannot evaluate may refuse its pods. Its outlook is then not ``wa
 policy P admits it". Likewise ``never`` becomes ``unknown`` if an autoscaler may add the nodes that the gang lacks.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cached_property
 from typing import Final

@@ -1,7 +1,5 @@
 """Says when a node autoscaler cannot help. It reacts only to pods that exist and that no node fits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.analysis.profiles.releases import Prediction

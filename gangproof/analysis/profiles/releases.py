@@ -10,8 +10,6 @@ Nothing is known about a release beyond the compared ones. It may have mended an
 that follows from the scheduler's rules is in doubt there, and so are violations and fixes.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The pods with which a workload is sure to finish, and those that it may hold until it has them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Finds the gangs that evictions can reach in a way that counting does not cover."""
 
-from __future__ import annotations
-
 from gangproof.analysis.verification.parts import split
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.victims import Victims

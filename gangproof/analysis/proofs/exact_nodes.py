@@ -1,7 +1,5 @@
 """When no node has room for a pod, with the pods and the reservation of each node. It suits small clusters."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from functools import cache

@@ -1,7 +1,5 @@
 """What the solver tells the search about the states that it could not rule out."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

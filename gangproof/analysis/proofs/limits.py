@@ -1,7 +1,5 @@
 """When the maximum of a queue or user, or its number of applications, stops a pod in a state at rest."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Sequence

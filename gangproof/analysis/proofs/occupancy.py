@@ -1,7 +1,5 @@
 """The variables of a state at rest: which workloads remain, and how many pods each holds."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 

@@ -4,8 +4,6 @@ Each pod has a price, and it costs a least price of pods to close a node. The he
 positive prices are sound.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Two lemmas for preemption by priority. Each counts on a variant of the snapshot in which nothing is evicted."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 

@@ -1,8 +1,6 @@
 """An integer program for CP-SAT, whose answers do not depend on the speed of the machine."""
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from ortools.sat.python import cp_model

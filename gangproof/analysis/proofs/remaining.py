@@ -1,7 +1,5 @@
 """The work that may remain in a state at rest: services, and the workloads that counting does not clear."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass

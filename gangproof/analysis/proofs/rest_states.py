@@ -1,8 +1,6 @@
 """Linear conditions that every state at rest satisfies. What has no solution happens in no order of events."""
 
 # float: seconds only
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from functools import cache

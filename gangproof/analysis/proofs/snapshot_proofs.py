@@ -10,8 +10,6 @@ named way in which the scheduler's result depends on timing or chance. The *prof
 one scheduling system.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cached_property

@@ -1,8 +1,6 @@
 """Chooses the programs that are worth solving for the work that may remain, and keeps their answers."""
 
 # float: seconds only
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Final
 

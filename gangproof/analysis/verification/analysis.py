@@ -1,7 +1,5 @@
 """One snapshot under one scheduler. Verdicts and outlooks share its facts and its searches."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import Final
 

@@ -16,8 +16,6 @@ is tighter for small rivals), or what is left of one resource in a quota. ``node
 - A *gate* is a quota that limits the number of applications, which are gangs here.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, partial

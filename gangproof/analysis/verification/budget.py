@@ -1,8 +1,6 @@
 """The time and state limits of one search, and the deadline that all searches of a command share."""
 
 # float: seconds only
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ For example, a gang with a driver that is bound and 4 workers that wait has one 
 `Shape`, and keeps the driver meanwhile.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property

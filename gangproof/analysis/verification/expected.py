@@ -4,8 +4,6 @@ No run has those pods. They may come at any time, take any node that admits them
 repeated with them as waiting services.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache

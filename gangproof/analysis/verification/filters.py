@@ -9,8 +9,6 @@ snapshot, ``left`` has what each gang still asks for, ``pods`` the bound pods by
 gangs that have some pods bound.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import cached_property
 

@@ -4,8 +4,6 @@ A pod that fits in this room never has to preempt. Counting misses that, because
 one node that a DaemonSet's pod can use.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Sort a snapshot into work that finishes, services that stay, and gangs that still need their minimum."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace

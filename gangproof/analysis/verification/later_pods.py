@@ -1,7 +1,5 @@
 """Finds the Jobs whose later pods may wait for ever and keep quota. The model does not create those pods."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 

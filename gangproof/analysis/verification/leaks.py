@@ -7,8 +7,6 @@ node, so only the limits of ``enqueue`` count it.
 The model lets a Pending PodGroup whose pods are unknown finish once it is enqueued. If they never come, it leaks too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping
 from fractions import Fraction
 

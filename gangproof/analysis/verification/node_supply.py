@@ -10,8 +10,6 @@ A `Shape` is a kind of pod, and a `Claim` is what one gang asks for and holds. T
 their room is subtracted first. The *moving* ones may be evicted and return anywhere.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cache, lru_cache, partial

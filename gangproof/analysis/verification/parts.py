@@ -1,7 +1,5 @@
 """Splits the waiting work into parts that share no node and no quota, so that each can be searched on its own."""
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable

@@ -1,7 +1,5 @@
 """Qualifies a verdict by what the runs leave out. If that could overturn it, the answer is UNKNOWN."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

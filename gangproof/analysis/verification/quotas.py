@@ -1,7 +1,5 @@
 """The limits of queues, users and groups, and the violations that a snapshot shows by itself."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The questions about a cluster, and their answers."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Single runs with the default at every choice. They describe and illustrate, and prove nothing about other orders."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator
 from typing import Final

@@ -5,8 +5,6 @@ one resource until the pod no longer fits, so their shares add up to at least th
 prices are sound.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping

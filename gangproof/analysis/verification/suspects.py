@@ -5,8 +5,6 @@ a part of their pods. As in the banker's algorithm, a workload that finds room b
 and removing it may clear others.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Collection

@@ -4,8 +4,6 @@ Take the victim that was whole last. If no pod that stays has been bound since, 
 other work has finished. It gets that room back if its pods are equal and placed at once, so then no victim is stuck.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from functools import cache, cached_property

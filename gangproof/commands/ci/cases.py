@@ -1,7 +1,5 @@
 """The results from which both report formats are written."""
 
-from __future__ import annotations
-
 import enum
 import re
 from dataclasses import dataclass

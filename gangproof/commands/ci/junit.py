@@ -1,7 +1,5 @@
 """JUnit XML, within the schema of Jenkins' xUnit plugin (junit-10.xsd), which pytest follows too."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from typing import Final

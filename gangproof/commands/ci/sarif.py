@@ -1,7 +1,5 @@
 """SARIF 2.1.0 (OASIS), for code scanning and editors. A counterexample is a code flow through the spec's actions."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

@@ -16,8 +16,6 @@ that the checker chooses, by drawing them or from ranges. The answer then also s
 An empty string or an empty block prints nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.designs.blocks import (

@@ -1,7 +1,5 @@
 """The blocks about coverage and vacuity."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from gangproof.output.document import Block, Bullets, Duration, Heading, Lines, Table, Timed

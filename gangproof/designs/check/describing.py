@@ -5,8 +5,6 @@ lists its *main* properties with a sentence each, and shows last the violations 
 *inherited* from the original.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

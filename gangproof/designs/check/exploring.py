@@ -1,7 +1,5 @@
 """Explores one machine with the options of a `check`. Every search calls this for the sets that it builds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

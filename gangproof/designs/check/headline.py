@@ -7,8 +7,6 @@
 `gangproof.designs.verdict_text` words the reason. This file adds the figures.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.designs.verdict_text import finding_text, told_violation

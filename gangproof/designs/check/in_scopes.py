@@ -9,8 +9,6 @@ itself. An `Instance` is a spec with values for its parameters, and builds its `
 from ``--assume``, is a condition on the parameters that excludes some sets.
 """
 
-from __future__ import annotations
-
 import functools
 import time
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The JSON of ``check``."""
 
-from __future__ import annotations
-
 from typing import NotRequired
 
 from gangproof.designs.check.record import CheckRecord

@@ -6,8 +6,6 @@ Only this search can be saved in a checkpoint and resumed, and only it can go on
     check gang nodes=3 --vacuity       makes small faults in the actions, and asks which properties notice them
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 from dataclasses import dataclass, replace

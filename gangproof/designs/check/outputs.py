@@ -1,7 +1,5 @@
 """The files that `check` writes. Their names are checked before the search, which may take hours."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What `check` needs of each way to cover the values of a spec's parameters. `searches` lists those ways."""
 
-from __future__ import annotations
-
 import abc
 from collections.abc import Iterable, Sequence
 

@@ -9,8 +9,6 @@ Otherwise they get tables: the *main* ones, which the spec marks as its point, a
 (never put to the test). What the search never saw happen comes last. An empty string or block prints nothing.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

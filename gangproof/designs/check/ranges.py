@@ -1,7 +1,5 @@
 """``check`` with ranges: puts the question to `model.parameters.ranges`, and gives each plain check a command."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -12,8 +12,6 @@ A `Spec` is whatever the user may pass. It can be a machine that is already buil
 need an `Instance`: the spec's function with the user's values, which can be built again with others.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.designs.check.in_ranges import Ranges

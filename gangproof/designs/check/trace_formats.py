@@ -1,7 +1,5 @@
 """A trace as a table, JSON, ITF or a sequence diagram."""
 
-from __future__ import annotations
-
 import json
 
 from gangproof.designs.json import trace_answer

@@ -1,7 +1,5 @@
 """The answer of ``conform``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.designs.guards import guard_blocks

@@ -1,7 +1,5 @@
 """The JSON of ``conform``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from gangproof.designs.json import steps_json

@@ -1,7 +1,5 @@
 """Reads a log of `gangproof simulate --policy yunikorn` as records of the spec."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator
 

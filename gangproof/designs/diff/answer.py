@@ -1,7 +1,5 @@
 """The answer of ``diff``: the verdict, the cost, the run that matters, and then what has changed."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator
 

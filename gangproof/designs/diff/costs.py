@@ -1,7 +1,5 @@
 """The table of what a run can cost at most, before and after a change: the spec's own costs, and its actions' calls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -12,8 +12,6 @@ search stays *unsettled*, and needs a plain diff too, unless the answer is red b
 of `SearchCost`, not of the clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final

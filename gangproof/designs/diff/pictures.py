@@ -1,7 +1,5 @@
 """Draws a run of one spec next to the same steps in the other."""
 
-from __future__ import annotations
-
 import contextlib
 
 from model.difference import Difference

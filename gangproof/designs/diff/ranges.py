@@ -1,7 +1,5 @@
 """``diff`` with ranges: puts both sides to `model.difference.over_ranges`, and gives each set a command."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The answer of ``diff`` with ranges: the verdict, the counts, the cost, and one run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.designs.blocks import instance_text

@@ -1,7 +1,5 @@
 """The counts of ``diff`` with ranges, as a table and as sentences."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """The headline of ``diff`` with ranges, and its other sentences."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

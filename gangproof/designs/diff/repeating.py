@@ -1,7 +1,5 @@
 """The command that compares two specs at one set of a larger search."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping, Sequence
 

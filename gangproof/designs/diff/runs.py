@@ -1,7 +1,5 @@
 """The runs in an answer of ``diff``: one that fails, one that no longer does, and those that only one spec allows."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The four ways in which `diff` covers the values of the parameters, behind one interface, as `check` does."""
 
-from __future__ import annotations
-
 import abc
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence

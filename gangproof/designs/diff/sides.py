@@ -1,7 +1,5 @@
 """Builds and names the two sides of `diff`."""
 
-from __future__ import annotations
-
 import functools
 import shlex
 from collections.abc import Collection, Mapping

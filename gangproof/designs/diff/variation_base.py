@@ -1,7 +1,5 @@
 """Builds the old spec for ``diff`` with ranges, if only a variation is given."""
 
-from __future__ import annotations
-
 import contextvars
 import functools
 import itertools

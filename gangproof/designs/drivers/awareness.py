@@ -7,8 +7,6 @@ The driver says which parameters it names. Everything else is found by experimen
 passed at the first set. In doubt a parameter stays fixed, and the answer names it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

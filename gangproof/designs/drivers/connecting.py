@@ -5,8 +5,6 @@ those two packages imports the other, so this module turns the errors into the e
 of a test, which are no failure of any run, but rule out a pass.
 """
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Reads what ``replay`` names: a saved run of a driver, or a counterexample of `check` or `diff`."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Collection, Iterator, Mapping

@@ -9,8 +9,6 @@ evicted, and then usually other values too, such as a third priority. So we note
 A set with a rare kind of reply is then likely to be drawn again, with other numbers in a few of its parameters.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator
 from random import Random

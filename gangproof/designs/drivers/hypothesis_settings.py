@@ -1,7 +1,5 @@
 """Runs `fuzz_driver` with Hypothesis's seed, budget and example database, for `assert_conforms`."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import hashlib

@@ -1,7 +1,5 @@
 """The JSON of ``fuzz --spec``."""
 
-from __future__ import annotations
-
 from gangproof.designs.drivers.answer import cause
 from gangproof.designs.json import steps_json
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each

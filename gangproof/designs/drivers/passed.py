@@ -7,8 +7,6 @@ called *declining* the input, then a test with three gangs has tested only two. 
     Not tested: 12 drawn sets. For example, with apps=3, the driver declined every submit(app3)
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from gangproof.runtime.arguments import value_text

@@ -1,7 +1,5 @@
 """The result of a driver's test."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

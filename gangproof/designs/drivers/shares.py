@@ -6,8 +6,6 @@ Many bugs need a third gang, an exact fit or a zero, and a short test then shows
     56 drawn sets       400 each, or more if the spec is slow to build
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 DEFAULT_INPUTS: Final = 30_000

@@ -4,8 +4,6 @@ A simpler set is accepted if the same inputs fail there in the same way. When an
 and are renamed in the inputs. So a failure of gang3 and gang7 among eight becomes one of gang1 and gang2.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Collection, Iterator
 from typing import Final, NamedTuple

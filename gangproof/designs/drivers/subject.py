@@ -1,7 +1,5 @@
 """The driver under test. It can be started at any set of sizes, and counts the runs at all of them."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import closing, contextmanager

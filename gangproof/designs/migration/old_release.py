@@ -1,7 +1,5 @@
 """Fetches release 0.11.0, and runs the script of the migration with it."""
 
-from __future__ import annotations
-
 import contextlib
 import importlib.metadata
 import json

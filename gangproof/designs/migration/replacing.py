@@ -1,7 +1,5 @@
 """Puts a migrated file in the place of the original, which it keeps."""
 
-from __future__ import annotations
-
 import filecmp
 import itertools
 import os

@@ -1,7 +1,5 @@
 """The answer of ``mutants``, for those that a spec lists."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TypedDict

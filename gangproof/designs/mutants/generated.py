@@ -1,7 +1,5 @@
 """Measures the properties of a spec with generated mutants, in this process or in several."""
 
-from __future__ import annotations
-
 import functools
 import os
 import time

@@ -1,7 +1,5 @@
 """The answer of ``mutants --generated``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

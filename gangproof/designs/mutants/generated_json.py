@@ -1,7 +1,5 @@
 """The JSON of ``mutants --generated``."""
 
-from __future__ import annotations
-
 from typing import Any, NotRequired, TypedDict
 
 from gangproof.designs.json import steps_json

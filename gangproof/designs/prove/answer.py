@@ -1,7 +1,5 @@
 """The answer of ``prove``, for one size or for any."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.designs.blocks import (

@@ -8,8 +8,6 @@ The searches of a proof also come across violations of properties that it was no
 unless the spec marks them as known or the user has selected other properties.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

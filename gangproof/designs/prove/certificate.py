@@ -8,8 +8,6 @@
 The headline has the verdict, what the file claims, and the evidence. Only a verified file gets the paragraphs below it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

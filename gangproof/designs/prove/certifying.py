@@ -1,7 +1,5 @@
 """Writes the certificate that `prove` was asked for, and says what became of it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path

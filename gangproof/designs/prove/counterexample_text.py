@@ -1,7 +1,5 @@
 """The search for a counterexample after a failed proof for any size, as text."""
 
-from __future__ import annotations
-
 from gangproof.output.document import Block, Code, Lines, Section
 from model.results.claimed import SearchElsewhere
 from model.results.proof import Proof

@@ -5,8 +5,6 @@ search of ``check --draws`` follows, and looks for a fault at other sizes, or in
 the parameters that the user has asked about, so a VIOLATED means the same as after a proof for any size.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum

@@ -1,7 +1,5 @@
 """The JSON of ``prove``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, NotRequired, TypedDict
 

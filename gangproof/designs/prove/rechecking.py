@@ -1,7 +1,5 @@
 """Verifies a stored certificate against its spec."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Chooses a counterexample, and writes its folder."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import tempfile

@@ -1,7 +1,5 @@
 """The kubernetes spec as input for kube-scheduler."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, ClassVar
 

@@ -1,7 +1,5 @@
 """What a user does in a counterexample, and the fault that the pods then show."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Mapping, Sequence

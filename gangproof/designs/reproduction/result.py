@@ -1,7 +1,5 @@
 """The answer of `check --manifests`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, TypedDict

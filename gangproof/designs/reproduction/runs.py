@@ -1,7 +1,5 @@
 """Continues a counterexample until its effect shows, and replays it on the design that the real scheduler has."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

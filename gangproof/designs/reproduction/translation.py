@@ -1,7 +1,5 @@
 """What a bundled spec means in manifests, and the objects that all systems use."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

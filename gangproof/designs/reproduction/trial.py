@@ -1,7 +1,5 @@
 """Searches the transition model of the written files for the fault of the counterexample."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ The specs enqueue every job, so the PodGroups are explicit and have no minResour
 because the CPUs of the nodes that run Volcano itself count in the shares unless it has a node selector.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, ClassVar, Final

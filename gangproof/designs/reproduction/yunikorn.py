@@ -1,7 +1,5 @@
 """Both editions of the yunikorn spec, as input for today's YuniKorn."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, ClassVar, Final
 

@@ -1,7 +1,5 @@
 """The answer of ``sweep``, with its JSON and its CSV."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections import Counter

@@ -1,7 +1,5 @@
 """Grids of parameters. Values are strings, as ``gangproof check`` takes them, so they can be sent and stored."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import re

@@ -3,8 +3,6 @@
 Each is flushed when it arrives, so a killed sweep loses only the running points, and leaves at most one partial line.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A sweep as a self-contained SVG: a cell for each point, with its verdict and its number of states."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from html import escape

@@ -1,7 +1,5 @@
 """Checks one point of a grid, in a worker."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final

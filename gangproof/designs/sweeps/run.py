@@ -1,7 +1,5 @@
 """Runs a sweep: reuses saved points, and sends the others to workers."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing

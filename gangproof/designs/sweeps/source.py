@@ -1,7 +1,5 @@
 """A spec in a form that can be sent to a worker which does not see the user's files."""
 
-from __future__ import annotations
-
 import ast
 import sys
 import tempfile

@@ -1,8 +1,6 @@
 """The result of `allocation_curves`, with its table and its figure."""
 
 # float: percentages for display
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from statistics import fmean

@@ -4,8 +4,6 @@ It seeks no smallest example of a loss, tries few outcomes of random ties, and o
 topology.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 

@@ -4,8 +4,6 @@ It may be one policy or several, and each may be a name, a user's file or a func
 For example, ``["volcano:config=a.yaml,b.yaml", my_function]`` gives three entries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

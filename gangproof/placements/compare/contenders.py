@@ -7,8 +7,6 @@ For example, ``--policy volcano:config=a.yaml,b.yaml --policy best-fit`` gives t
 An *external* policy is a user's own, and the others are *bundled*. A *caveat* is a note on what the answer leaves out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final

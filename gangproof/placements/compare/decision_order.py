@@ -3,8 +3,6 @@
 Only the scheduler that wrote a log is imported, so that a review loads no other.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The rules that a comparison does not keep, the policies that it leaves out for a rule, and what to do about each."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -1,8 +1,6 @@
 """Runs a policy that has a loss under the placement settings of its scheduler, and picks the best."""
 
 # float: seconds only
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The JSON of ``compare``. `View` explains the notation, and each description is published in the schema."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

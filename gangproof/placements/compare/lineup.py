@@ -1,7 +1,5 @@
 """Chooses who takes part in a comparison on a snapshot, and reads the input with the configuration of each."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

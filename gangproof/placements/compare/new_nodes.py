@@ -1,7 +1,5 @@
 """What new nodes provide and cost."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from fractions import Fraction

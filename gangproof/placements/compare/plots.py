@@ -1,7 +1,5 @@
 """Plots of a comparison as self-contained SVG files."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from html import escape

@@ -5,8 +5,6 @@ usual run on the snapshot, with those pods on their new nodes. It does not know 
 """
 
 # float: seconds only
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

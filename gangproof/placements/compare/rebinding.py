@@ -4,8 +4,6 @@ The gangs share one queue without limits, and have no priorities. Every schedule
 creation, so that only its choice of nodes matters.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 Compaction seeks the fewest nodes on which a policy still places its gangs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The result of a comparison on a snapshot."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from gangproof.output.answer import Json

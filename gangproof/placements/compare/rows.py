@@ -1,8 +1,6 @@
 """A comparison as a table, for ``pandas.DataFrame``."""
 
 # float: the rows are for plots, and decide nothing
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from gangproof.inputs.gang_rows import in_whole_units

@@ -1,7 +1,5 @@
 """Runs the rows of a comparison beside the solver, and then tries other settings for those that lose."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Sequence
 from dataclasses import replace

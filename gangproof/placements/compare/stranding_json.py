@@ -1,7 +1,5 @@
 """The JSON of gangs that wait because of where the running pods are, and of the moves that would start them."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from gangproof.output.json_views import At, View, each

@@ -5,8 +5,6 @@ nodes, two searches could take all the time, and are capped: that for the fewest
 for the *witness*, the smallest input with the same loss. Of 60 seconds, these three get 6, 10 and 10.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 

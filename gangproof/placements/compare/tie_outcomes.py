@@ -1,8 +1,6 @@
 """Runs a reference scheduler under other outcomes of the ties that the real one breaks at random."""
 
 # float: seconds only
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Hashable, Iterator, Mapping, Sequence

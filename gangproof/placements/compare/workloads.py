@@ -1,7 +1,5 @@
 """Random workloads of copies of a cluster's waiting gangs, for rankings and allocation curves."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections import Counter

@@ -4,8 +4,6 @@ A reader who has learnt that blue is `pretrain` expects that in the next picture
 input and not from what a picture happens to show.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import Final

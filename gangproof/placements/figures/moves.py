@@ -1,7 +1,5 @@
 """Draws the nodes that a plan of moves changes, before and after."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Draws placements on the nodes, and the gaps of policies."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The answer of ``fuzz``."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Compares the nodes that Ray's autoscaler launches with the best ones, for ``compare``, ``place`` and ``review``."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

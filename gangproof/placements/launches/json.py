@@ -1,7 +1,5 @@
 """The JSON of ``compare`` for Ray's autoscaler. It has the keys of any other comparison where they apply."""
 
-from __future__ import annotations
-
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.placements.json import PHASE, PLACEMENT, SOLUTION
 from gangproof.placements.launches.record import LaunchRecord

@@ -1,7 +1,5 @@
 """The answer of a comparison of policies over time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from fractions import Fraction

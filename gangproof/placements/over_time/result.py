@@ -1,7 +1,5 @@
 """The result of `compare_over_time`: the means of each policy, and its excess over the optimum."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

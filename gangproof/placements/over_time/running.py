@@ -4,8 +4,6 @@ Take a trace without failures, `easy` and `kubernetes`, and ten seeds. The first
 ties to draw. So it runs nine more times, and the one run of `easy` counts for every seed.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The answer of ``place``, and its JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.output.document import Block, Details, Duration, Headline, Lines, Table, Timed

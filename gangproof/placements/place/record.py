@@ -1,7 +1,5 @@
 """The data of `Placed`. Its answer reads only this, so the two do not import each other."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

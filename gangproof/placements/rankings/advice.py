@@ -1,7 +1,5 @@
 """Decides which policy a ranking advises, and which rows it shows."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from fractions import Fraction

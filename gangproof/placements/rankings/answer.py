@@ -1,7 +1,5 @@
 """The answer of ``compare --samples``, and its JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from fractions import Fraction
 from itertools import takewhile

@@ -3,8 +3,6 @@
 A draw must overfill none of them. The solver would then choose what stays, and its choice is easy to pack.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence

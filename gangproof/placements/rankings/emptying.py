@@ -1,7 +1,5 @@
 """Takes the work off a cluster's nodes, so that all of it waits as if it had just been submitted."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

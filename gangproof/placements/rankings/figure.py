@@ -1,7 +1,5 @@
 """A ranking as one row of dots for each policy. It is plain SVG, so ``--plots`` needs no extra."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Callable, Iterator

@@ -4,8 +4,6 @@ A pool is the set of nodes that can hold some pod. If one pod may use the nodes 
 are AB, BC and ABC. A pod counts against each pool that has all its nodes, as in Hall's marriage theorem.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence

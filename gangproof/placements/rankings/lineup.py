@@ -1,7 +1,5 @@
 """The policies of a ranking, each on the emptied cluster with its own configuration and the common rules."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The data of `Ranking`. Its answer reads only this, so the two do not import each other."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The result of a ranking, and how losses become ranks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Draws workloads that are known to fit, and gives each row the same ones under its own configuration."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

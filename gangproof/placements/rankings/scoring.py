@@ -1,7 +1,5 @@
 """Runs one policy on samples, and keeps its worst."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from fractions import Fraction

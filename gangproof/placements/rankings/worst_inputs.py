@@ -1,7 +1,5 @@
 """Searches for each policy's largest loss, and writes the input that has it."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

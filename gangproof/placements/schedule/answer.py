@@ -1,7 +1,5 @@
 """The answer of ``schedule``, and its JSON."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

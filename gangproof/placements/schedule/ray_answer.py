@@ -1,7 +1,5 @@
 """One decision of Ray's autoscaler, and its JSON."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The answer of a simulation of a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from fractions import Fraction
 

@@ -1,7 +1,5 @@
 """The policy of a simulation, with its options and flags."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final

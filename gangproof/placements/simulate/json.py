@@ -1,7 +1,5 @@
 """The JSON of ``simulate --policy``."""
 
-from __future__ import annotations
-
 from typing import TypedDict
 
 from gangproof.output.json_views import DIAGNOSTICS, At, View, Writer, each

@@ -5,8 +5,6 @@ evict its services, and follow each job's controller, but it is many times slowe
 the adapter, and the same trace beside a running training job runs in the model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The result of `simulate_cluster`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from gangproof.output.answer import Json

@@ -1,7 +1,5 @@
 """The rows of simulations, for ``pandas.DataFrame``. Times are in milliseconds, as in JSON and in ``--jobs-csv``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.output.rows import Row, number

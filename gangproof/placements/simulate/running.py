@@ -1,7 +1,5 @@
 """Makes one run of one policy, and collects what the answer must say about it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace

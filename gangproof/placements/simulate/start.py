@@ -5,8 +5,6 @@ in its adapter or in the cluster model, as `needs_model` decides. In each, the r
 first, and what is dropped or assumed becomes a caveat.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

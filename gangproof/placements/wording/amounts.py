@@ -1,7 +1,5 @@
 """Amounts of resources, short enough for a table."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from decimal import Decimal
 

@@ -1,7 +1,5 @@
 """A small cluster as tables, with exact amounts and every rule that can exclude a placement."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 

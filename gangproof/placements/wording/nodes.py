@@ -1,7 +1,5 @@
 """Placements side by side on their nodes, as a figure and as a table."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence

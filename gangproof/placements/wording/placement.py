@@ -1,7 +1,5 @@
 """The blocks that the answers about a placement share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

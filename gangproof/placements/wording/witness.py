@@ -1,7 +1,5 @@
 """The gangs and nodes of a witness as text, and why the policy falls short on it."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """The worst workload of a policy, and its JSON."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from fractions import Fraction

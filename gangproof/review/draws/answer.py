@@ -1,7 +1,5 @@
 """The drawn workloads in words: what breaks the configuration and what mends it, or what the test has covered."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final

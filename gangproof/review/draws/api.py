@@ -1,7 +1,5 @@
 """Tests the configuration of a review with drawn workloads, and puts the result into that review's checks."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator
 from dataclasses import replace

@@ -6,8 +6,6 @@ half of the workloads follow a few more patterns. The other half is random, but 
 maximum, the share, one pod more, or what the other gangs leave.
 """
 
-from __future__ import annotations
-
 import bisect
 import itertools
 import random

@@ -1,7 +1,5 @@
 """A drawn gang: who submits it, and how many pods of which shape it has."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 

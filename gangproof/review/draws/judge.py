@@ -4,8 +4,6 @@ The verdicts of a review cover every order of arrival, so a workload needs no ru
 such as the optimum and the outlooks, is left out: it costs about ten times as much.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Final

@@ -1,7 +1,5 @@
 """The objects that a user would submit for a drawn workload. The verdicts come from reading exactly these."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any, Final

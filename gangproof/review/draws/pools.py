@@ -10,8 +10,6 @@ spreads pods would not be seen to. For example, on nodes with 8 GPUs and 96 core
 Pods tolerate the taints of their nodes. They select nodes only to choose one of Kueue's flavors.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """What the drawn workloads have shown."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Tries drawn workloads until one shows a serious flaw, and makes that workload as small as it can be."""
 
-from __future__ import annotations
-
 import bisect
 import contextlib
 import itertools

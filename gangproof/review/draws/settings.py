@@ -7,8 +7,6 @@ the remedies of that flaw are tried on top of it. A candidate under which ordina
 advised.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence

@@ -5,8 +5,6 @@ queue it lands in. For example, YuniKorn's rule ``tag: namespace`` sends a gang 
 ``root.nlp``, whatever queue it names, and the limits of that queue exist only once the gang does.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The remedies that remain to be tried for one problem, least risky first."""
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Iterable, Iterator

@@ -11,8 +11,6 @@ A fix *lasts* if the check that it repairs still holds when more gangs of the sa
 such a check, for example whether gangs can deadlock. One trial can repair several checks, and last for only some.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path

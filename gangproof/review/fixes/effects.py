@@ -7,8 +7,6 @@ now only may. That gang is listed as losing. "No gang is worse off" needs a deci
 Gangs are reported by their old names, although a gang that is submitted again may get a new one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple

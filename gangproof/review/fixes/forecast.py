@@ -1,8 +1,6 @@
 """What the analysis says about one version of a cluster. Each answer is computed on first use."""
 
 # float: seconds only
-from __future__ import annotations
-
 import contextlib
 import enum
 import pkgutil

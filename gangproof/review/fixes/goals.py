@@ -1,7 +1,5 @@
 """The problems to find fixes for, in the order in which they get time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final

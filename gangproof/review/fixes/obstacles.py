@@ -7,8 +7,6 @@ remedy for the label to the one for the quota.
 The checks go from cheap to costly, and stop at the first obstacle that is certain.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

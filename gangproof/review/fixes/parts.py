@@ -1,7 +1,5 @@
 """Cuts the part of a cluster that a problem affects out of its input, so that trials need not verify the rest."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable
 from dataclasses import dataclass
 

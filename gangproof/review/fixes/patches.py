@@ -1,7 +1,5 @@
 """Writes a fix as a unified diff of the input files, and as JSON patches for ``kubectl patch``."""
 
-from __future__ import annotations
-
 import difflib
 import os
 import shlex

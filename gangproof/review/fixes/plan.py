@@ -1,7 +1,5 @@
 """Turns changes into the edits that the cluster undergoes and the commands that an operator runs."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property

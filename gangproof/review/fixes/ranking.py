@@ -1,7 +1,5 @@
 """Which of several fixes for one problem is the best."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.analysis.verification import Question, Verdict

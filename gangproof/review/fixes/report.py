@@ -1,7 +1,5 @@
 """Fixes as text and files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path

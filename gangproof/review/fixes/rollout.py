@@ -5,8 +5,6 @@ created, admitted, bound and evicted in the earlier ones. The first step meets t
 before the last one. The pods that a step deletes end one by one, and the step is over when all are gone.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence

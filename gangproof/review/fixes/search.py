@@ -3,8 +3,6 @@
 A remedy that removes one cause and reveals another is continued with the remedies of that cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """How large a change is: the sizes to try first, and the smallest one that is enough."""
 
-from __future__ import annotations
-
 import bisect
 import itertools
 from collections.abc import Callable, Sequence

@@ -10,8 +10,6 @@ The first and the last version exist already. `StageModels` builds those in betw
 which has the edits of the steps so far. A `Model` plays what the scheduler and the controllers do in one version.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final, NamedTuple
 

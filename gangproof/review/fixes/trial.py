@@ -1,7 +1,5 @@
 """One change that has been tried on a copy of the input, with the analysis of the result."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 

@@ -12,8 +12,6 @@ The result is a `Trial`, with the forecast as its ``after``. The search for fixe
 is why it misses a goal such as "no deadlock". If there is none, ``describer`` makes the fix that the user sees.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The answer of ``explain-pending``."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ Only the texts that `public` lists are kept. All others are replaced word by wor
 that of its Job. The replacements sort like the words that they replace, because schedulers break ties by name.
 """
 
-from __future__ import annotations
-
 import bisect
 import functools
 import itertools

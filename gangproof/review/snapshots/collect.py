@@ -1,7 +1,5 @@
 """Lists every kind that the loader reads and that the cluster serves."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Finds the schedulers' configuration in ConfigMaps, and writes it again with only the kept settings."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

@@ -1,7 +1,5 @@
 """Reduces the attributes of DRA devices to those that describe a kind of device, and those that selectors read."""
 
-from __future__ import annotations
-
 import copy
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Runs the read-only kubectl commands of a snapshot: ``config current-context``, ``api-resources`` and ``get``."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

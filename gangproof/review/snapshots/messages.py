@@ -1,7 +1,5 @@
 """Reduces a scheduler's message to known phrases. The rest can quote a call to an extender or a webhook."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container
 from typing import Final

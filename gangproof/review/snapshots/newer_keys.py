@@ -7,8 +7,6 @@ No API server checks the objects within an AppWrapper or Spark's pod templates, 
 label or variable, with a private name. ``--anonymize`` therefore replaces it like the key of a label.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

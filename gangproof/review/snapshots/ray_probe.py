@@ -4,8 +4,6 @@ It never calls ``ray.init``, which would register a job. Every field is copied b
 arguments and error messages stay in the cluster.
 """
 
-from __future__ import annotations
-
 import importlib
 import json
 import socket

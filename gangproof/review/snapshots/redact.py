@@ -1,7 +1,5 @@
 """Reduces an object to the fields of the keep-list."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any

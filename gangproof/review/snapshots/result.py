@@ -1,7 +1,5 @@
 """The result of ``snapshot``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The building blocks of the keep-list. A rule returns the part of a value that a snapshot may hold."""
 
-from __future__ import annotations
-
 import json
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Container, Mapping

@@ -1,7 +1,5 @@
 """The answer of ``what-if``."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Finds the PodDisruptionBudgets that refuse or delay a drain. The rest of the answer assumes that it completes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Applies the user's supposed changes to a snapshot."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Compares removing the drained nodes with leaving them cordoned, which is all that ``kubectl drain`` does."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -11,8 +11,6 @@ Suppose that these objects are submitted to a Volcano cluster:
 "Everything starts" would be false, so the answer names the last three.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from gangproof.analysis.editing.source import Source

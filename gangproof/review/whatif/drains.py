@@ -1,7 +1,5 @@
 """What the controllers do when nodes are drained."""
 
-from __future__ import annotations
-
 import math
 import sys
 from collections import Counter

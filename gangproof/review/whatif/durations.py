@@ -1,7 +1,5 @@
 """How long workloads take, from a file, from finished jobs in the snapshot, or from their deadlines."""
 
-from __future__ import annotations
-
 import fnmatch
 import re
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The part of a what-if answer that is about single gangs."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Sequence

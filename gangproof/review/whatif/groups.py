@@ -1,7 +1,5 @@
 """How a controller updates its PodGroup after a patch of its workload."""
 
-from __future__ import annotations
-
 from gangproof.analysis.editing.edits import Edit, assign
 from gangproof.analysis.editing.source import Source
 from reference.manifests.core.objects import Object

@@ -1,7 +1,5 @@
 """The JSON of ``what-if``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

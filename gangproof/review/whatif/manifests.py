@@ -1,7 +1,5 @@
 """Reads the files of a question, and finds the objects that they name."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Compares the outcomes of a drain in which an operator may either fail a job or replace its pod."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Collection
 from dataclasses import replace

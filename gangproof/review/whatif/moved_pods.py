@@ -4,8 +4,6 @@ The model gives each replacement the emptiest node, in one order. An answer stan
 pods, and with each of them on every node that some order may give it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

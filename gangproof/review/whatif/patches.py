@@ -1,7 +1,5 @@
 """Applies a merge patch or a JSON patch to a value, and traces errors in the result back to the patch."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterator, Sequence
 from typing import Any, Final

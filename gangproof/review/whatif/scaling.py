@@ -1,7 +1,5 @@
 """What controllers do after a patch of a workload that has pods or a PodGroup, or of a disruption budget."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Plays the transition model until a gang starts: which work must finish first, and when that is."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 

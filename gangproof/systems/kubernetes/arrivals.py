@@ -1,7 +1,5 @@
 """Future gangs under kube-scheduler."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

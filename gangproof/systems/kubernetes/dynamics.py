@@ -1,7 +1,5 @@
 """kube-scheduler in the transition model: groups are retried on timers, and other pods are placed in no fixed order."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Its nomination does not hold against them, so their backoffs decide. A search tr
 shows the one in which they win, and so needs these caveats.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The entries for older releases follow from the stages of their KEPs, and those for newer ones from their commits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

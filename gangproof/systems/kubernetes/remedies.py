@@ -1,7 +1,5 @@
 """Remedies for Kubernetes' own PodGroups. A change goes into the object that the user owns."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.analysis.editing.edits import Edit, assign, remove

@@ -1,7 +1,5 @@
 """What the proofs may assume about kube-scheduler."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cache, cached_property
 

@@ -1,7 +1,5 @@
 """Terminating pods count for minCount, so the replacements of an evicted group can be bound one by one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 Source: kubernetes-sigs/kueue 0.17.8, pkg/webhooks/clusterqueue_webhook.go and apis/kueue/v1beta2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.systems.remedies.base import Objects

@@ -1,7 +1,5 @@
 """Future gangs under Kueue."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Finds quotas that promise more than the nodes have."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Remedies that change Kueue's Configuration. Kueue reads it only when it starts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final

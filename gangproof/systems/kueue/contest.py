@@ -1,7 +1,5 @@
 """The Workloads that can compete for quota and nodes in some run: those that wait, and those that they may evict."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Container, Hashable, Iterator, Mapping

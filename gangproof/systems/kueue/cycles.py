@@ -8,8 +8,6 @@ Two things make that more than one call of the reference scheduler:
   schedulers run again for the rest of the cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 

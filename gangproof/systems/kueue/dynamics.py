@@ -13,8 +13,6 @@ those to which Kueue has another answer than a scheduler that binds whole gangs.
 - ``state.base`` is the cluster's nodes, queues and settings. Kueue's settings include the Workloads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """The changes of ClusterQueues that may end a preemption loop, those that give up the least preemption first."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial

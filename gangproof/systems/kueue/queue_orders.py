@@ -4,8 +4,6 @@ Each function yields sets of waiting Workloads. The search then tries a cycle th
 full one. For example, two queues want to borrow the same idle quota, and whichever is served first gets it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.systems.kueue.records import settings_of

@@ -1,7 +1,5 @@
 """The quota that a Workload keeps while its pods succeed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

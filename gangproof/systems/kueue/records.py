@@ -5,8 +5,6 @@ follows that record. For example, a Workload of 4 pods is admitted in part, with
 then has 3 pods, each with that flavor's node labels as its selector. After an eviction it asks for 4 again.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable
 from dataclasses import replace

@@ -3,8 +3,6 @@
 The rules that the model follows are in the release table. These are the other changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

@@ -4,8 +4,6 @@ A BestEffortFIFO queue sets aside a Workload without a topology domain. It retur
 ends, or when a node or a queue changes. The transition model retries it after every event.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.analysis.profiles.releases import Prediction

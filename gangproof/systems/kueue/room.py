@@ -4,8 +4,6 @@ To leave no room for the pod, the others must close every node that it may use. 
 resource. If the Workloads that can have quota at the same time hold less, some node stays open.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence

@@ -3,8 +3,6 @@
 Its events equal those of the transition model, which builds all three again in each cycle.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

@@ -4,8 +4,6 @@ For example, two states that differ only in the time of an admission have one fu
 in different cohorts do not compete for quota, so their orders need not be combined, unless they share nodes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from gangproof.systems.kueue.reclaimable import present_workloads

@@ -5,8 +5,6 @@ that lack a pod. One whose pods all find a node beside those is not among them, 
 Workload that also finds quota beside all that remain is sure to start.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace

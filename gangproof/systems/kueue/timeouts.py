@@ -7,8 +7,6 @@ A timeout is harmless if its Workload is the only one that holds a part: it then
 use. The model lets harmless timeouts pass in every run. The others end a deadlock, which a review must report first.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -7,8 +7,6 @@ Suppose that pods of 4 and 1 GPUs must leave node a, and that b and c have 4 and
 3. Also cordon c for the large pod, and b for the small one. Each pod then has only the solver's node to go to.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import Final

@@ -4,8 +4,6 @@
 post Evictions.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

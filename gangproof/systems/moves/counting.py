@@ -8,8 +8,6 @@ Suppose that a gang needs a node of 8 GPUs, that three pods of 1 GPU must leave 
 One choice of nodes then stands for all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ No work arrives or ends, and no timeout passes. An evicted pod is gone at once, 
 anyway. Its replacement comes at any later time, as a Job's does, so that other gangs may get its quota first.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ The likeliest node is that of kube-scheduler's default profile. The real profile
 passes the filters is possible.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Which running pods a plan may evict, and what that costs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace

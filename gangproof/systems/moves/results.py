@@ -1,7 +1,5 @@
 """The advised plan, or why there is none."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from reference.cluster import Move, Placement

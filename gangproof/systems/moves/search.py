@@ -1,8 +1,6 @@
 """Finds the least harmful steps that start a gang."""
 
 # float: seconds only
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Writes the shell functions that stop a plan if the cluster has moved on since the snapshot."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final

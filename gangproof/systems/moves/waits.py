@@ -3,8 +3,6 @@
 A replacement's name is not known in advance, so they wait until its owner has as many pods as in the snapshot.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections import Counter
 from collections.abc import Iterator, Sequence

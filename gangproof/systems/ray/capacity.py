@@ -1,7 +1,5 @@
 """Upper bounds on what any choice of nodes within the autoscaler's limits can hold."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Why demand does not start now."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

@@ -1,8 +1,6 @@
 """The cause and the outlook of each placement group, actor and task that waits in a Ray cluster."""
 
 # float: seconds, and amounts in names
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator

@@ -4,8 +4,6 @@ Two arguments settle most demand at any size. If it starts in every state in whi
 always starts. If no nodes within the limits can hold it, it never does. The rest needs a search of all orders.
 """
 
-from __future__ import annotations
-
 import enum
 import itertools
 from collections.abc import Collection, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Demand that is pinned to a node by a resource such as ``node:10.0.0.1``, and the same demand on any node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

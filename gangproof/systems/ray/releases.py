@@ -3,8 +3,6 @@
 The GCS and the raylet were not compared, and failed launches are not modelled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The four questions about a Ray cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from gangproof.analysis.diagnosis import Outlook

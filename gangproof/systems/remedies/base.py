@@ -1,7 +1,5 @@
 """The remedies of a system, and the rules that its changes must follow."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any

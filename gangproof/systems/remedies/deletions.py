@@ -8,8 +8,6 @@ The others end running work, so the search offers them last: fillers, which are 
 use spare room, and blockers, which are gangs that hold resources and do not finish.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

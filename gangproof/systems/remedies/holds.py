@@ -9,8 +9,6 @@ A `Scope` is one problem: its gangs, each with the cause for which it waits. A `
 gang: the ``owners`` that the user has submitted, and the ``dependents`` that controllers have made from them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.analysis.editing.edits import assign, remove

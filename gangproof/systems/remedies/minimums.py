@@ -7,8 +7,6 @@ Each kind states its minimum in another field, and some controllers copy it into
 copy, or the controller restores the old value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Remedies for the limits of a namespace: ResourceQuota, LimitRange and ElasticQuota."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from gangproof.analysis.editing.edits import assign, remove

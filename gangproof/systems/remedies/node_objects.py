@@ -1,7 +1,5 @@
 """The objects that drivers publish for each node: ResourceSlices and a CSINode. A copy of a node gets them too."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from typing import Any, Final

@@ -4,8 +4,6 @@ A change is tried with the nodes that it asks the autoscaler for, and its text n
 node of the pool, they are invented, and the fix is only a suggestion.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Remedies that change the nodes."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Remedies that change where a workload's pods may run, or how large they are."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Iterator, Sequence
 from typing import Final

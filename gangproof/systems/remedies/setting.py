@@ -6,8 +6,6 @@ numbers mean. At one value, a setting is a `SettingChange`: the edits and comman
 A `Remedy` is one or more settings that address one cause together.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

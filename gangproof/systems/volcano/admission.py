@@ -3,8 +3,6 @@
 Source: volcano-sh/volcano at ed72c7c8, pkg/webhooks/admission/queues/validate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from gangproof.systems.remedies.base import Objects

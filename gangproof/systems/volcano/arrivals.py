@@ -1,7 +1,5 @@
 """Future gangs under Volcano."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

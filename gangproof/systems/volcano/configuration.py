@@ -1,7 +1,5 @@
 """Changes to volcano-scheduler.conf."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Volcano in the transition model: a PodGroup that is enqueued keeps its quota."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator
 from dataclasses import replace
 from fractions import Fraction

@@ -5,8 +5,6 @@ A job that is refused reserves nothing. The limit also passes down the tree, les
 siblings. Later releases do all this if the root has a capability, so we give it one and run the model again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache

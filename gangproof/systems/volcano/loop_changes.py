@@ -1,7 +1,5 @@
 """The changes of Volcano's configuration that may end an eviction loop."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial

@@ -4,8 +4,6 @@ Whether a gang fits depends on all its pods together, on their rules and on its 
 cluster that has only the pods which may stay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """How Volcano's releases differ from the modelled commit. Each entry was checked against upstream's tags."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Remedies for Volcano."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

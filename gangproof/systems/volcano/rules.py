@@ -1,7 +1,5 @@
 """What the proofs may assume about Volcano, given the cluster's actions and plugins."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

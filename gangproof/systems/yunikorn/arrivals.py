@@ -1,7 +1,5 @@
 """Future gangs under YuniKorn."""
 
-from __future__ import annotations
-
 from gangproof.analysis.arrivals import Arrivals
 
 

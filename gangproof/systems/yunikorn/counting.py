@@ -1,7 +1,5 @@
 """The proof by counting under YuniKorn, where a waiting pod can reserve a node."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from functools import cached_property

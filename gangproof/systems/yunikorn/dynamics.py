@@ -1,7 +1,5 @@
 """YuniKorn in the transition model: gangs reserve room with placeholders, which time out."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections import Counter

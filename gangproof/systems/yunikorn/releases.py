@@ -1,7 +1,5 @@
 """How YuniKorn's releases differ from the modelled commits. Each entry was checked against upstream's tags."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

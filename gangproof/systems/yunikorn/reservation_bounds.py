@@ -8,8 +8,6 @@ A pod keeps such an idle reservation if it lacks quota or a rule between pods st
 node, so it wastes fewer slots than it would take, and only on a node that has pods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cache, partial

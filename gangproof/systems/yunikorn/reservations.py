@@ -4,8 +4,6 @@ An ask that has waited for two seconds reserves a full node, and gets the room t
 not show this, so the first reservations are derived from the ages of the gangs that the scheduler has seen.
 """
 
-from __future__ import annotations
-
 import bisect
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """What the proofs may assume about YuniKorn."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import Final, NamedTuple

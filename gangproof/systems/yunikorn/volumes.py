@@ -4,8 +4,6 @@ The shim skips the volume plugins when it checks a reservation (pkg/plugin/predi
 pod, while it waits, may reserve a node that its volume cannot reach, even an empty one. The model never does that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -10,8 +10,6 @@ facts, and a `Tally` counts the sets with each. `RangeCounts` names the counts t
 they have must stay. `model.difference.facts` explains each kind of fact.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from dataclasses import dataclass, field
 from typing import Final

@@ -18,8 +18,6 @@ guard, or that has no effect in the set. A set is also in doubt if, after the sa
 succeed (`prospects`). Needless doubt only costs time, but a doubt that is missed passes a harmful change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from typing import Final
 

@@ -12,8 +12,6 @@ parts that find and count those, and builds the result:
 If a limit ends the census, the answer has what was found so far. A violation is then still one, but no property holds.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Sequence, Set

@@ -11,8 +11,6 @@ The pair then has 18 sets. At ``quota=3 retries=1``, `build_new` passes on both 
 A parameter may be a *table*: a tuple with a value for each element of a sort, such as the size of each gang.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, replace

@@ -16,8 +16,6 @@ The meanings of success must be those of a diff at a single set: see `FailingSta
 `model.difference.liveness`. Otherwise a diff with ranges passes a change that such a diff finds worse.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The result of `diff` with ranges."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

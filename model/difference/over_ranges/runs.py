@@ -17,8 +17,6 @@ A pair is visited again whenever further sets reach it. A `RunFilter` can narrow
 failing ones. The search only says at which sets there is such a run; a diff of one set then finds the run itself.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence

@@ -13,8 +13,6 @@ need a plain diff all the same: the answer shows a run for some facts, and the d
 A property's *statement* is its formula. If the change has edited that, the new spec is searched with the old one too.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Iterator, Mapping, Sequence, Set

@@ -15,8 +15,6 @@ compared at a few sets, so change them together. Where the diagrams cannot decid
 and it gets a plain diff. A property's *statement* is its formula, and `former` names the old one in the new spec.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

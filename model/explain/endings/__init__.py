@@ -16,8 +16,6 @@ Each kind of violation needs other words, and `ending_of` chooses among them:
 `ending` has the result, and the tools that these share.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from model.explain.endings import endless, finite

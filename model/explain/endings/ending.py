@@ -10,8 +10,6 @@ States are numbered like steps: state 3 is the one after step 3, and state 0 is 
 of a variable, such as ``phase[app1]``, and a *call* is an action with arguments.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple

@@ -9,8 +9,6 @@ or something that must happen never does, which `missed_goal` explains. A last l
 the loop, and which steps it neglects.
 """
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import replace
 

@@ -13,8 +13,6 @@ The elements in the facts, here app1, are *blamed*, and their calls are preferre
 first fact that is enough, and a *thorough* one finds all. Its argument ``{}`` says that the property has no parameters.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from model.explain.blocked import demanded_calls, demands_in

@@ -13,8 +13,6 @@ Most calls are blocked in any state, only by a *precondition*: ``finish(app1)`` 
 wants those that a *decision* stops, which is a comparison of amounts or ranks such as the one above.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final

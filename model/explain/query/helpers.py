@@ -1,7 +1,5 @@
 """The helpers and properties of a spec, as words of a query."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterator, Sequence
 from types import FunctionType, MethodType

@@ -3,8 +3,6 @@
 len(inbox) > 0      inbox == []      app1 in waiting      len(members[q]) == 2      waiting != {}
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Sequence
 

@@ -9,8 +9,6 @@ example becomes ``held[x] > 2``, and the query keeps beside it that the symbol x
 Engines encode every value as an integer, its *raw* value, and identify a symbol by its ``uid``.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 from collections.abc import Mapping

@@ -12,8 +12,6 @@ things need more:
 A *scope* maps the names that an enclosing ``for`` has bound to their symbols.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Compiles ground expressions to the bytecode of `model.explore.kernels.opcodes`."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

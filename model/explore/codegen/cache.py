@@ -6,8 +6,6 @@ other users are ignored. If the cache cannot be written, every run compiles agai
 The directory is GANGPROOF_CACHE, or gangproof/ in XDG_CACHE_HOME or ~/.cache. An empty GANGPROOF_CACHE disables it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

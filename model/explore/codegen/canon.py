@@ -4,8 +4,6 @@ Swapping two elements swaps bit fields; fields at the same distance in the same 
 each element's fields are gathered into a key, the keys go through a sorting network, and are scattered back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from model.explore.codegen.translate import signed

@@ -1,7 +1,5 @@
 """Compiles LLVM text to functions that Python can call. It uses llvmlite, so users need no C compiler."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import hashlib

@@ -1,7 +1,5 @@
 """The native code of one machine: its bytecode, and the kernels that run it."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import threading

@@ -9,8 +9,6 @@ Numba would do this, but importing it takes longer than most checks do. The subs
   ``break``, ``continue``, ``return``, and calls of other kernels.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 import itertools

@@ -4,8 +4,6 @@ The conjuncts of an instance are evaluated as a bit pattern for every state, and
 capped by `MAX_CONDITIONS` and by the size of the search; beyond that only the first instances are examined.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Callable, Iterator

@@ -3,8 +3,6 @@
 Of n uniform hashes, the k-th smallest lies at about k/n of the range. The standard error is 1/sqrt(k), below 1%.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

@@ -14,8 +14,6 @@ Either sign may be meant, so it is a warning, which makes a green answer UNKNOWN
 set of parameter values. A search of many sets at once uses `Signs` to pick a set for such an audit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

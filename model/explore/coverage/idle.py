@@ -4,8 +4,6 @@ Each instance of an action has a condition for being idle: for ``used = min(used
 of these fold to false. The others are evaluated in every state, so the counts are exact.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from dataclasses import dataclass
 from typing import Final

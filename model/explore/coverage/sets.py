@@ -5,8 +5,6 @@ cells are ``size`` and ``quota``, and only the states that end in (1, 2) and (2,
 those two sets reach it.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Computes the coverage report of `model.results.coverage` from the states of a finished search."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final
 

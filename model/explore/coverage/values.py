@@ -4,8 +4,6 @@ Adjacent fields are grouped into windows of a few bits, and a kernel flags each 
 is too wide for flags, only the least and the greatest value are kept.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

@@ -4,8 +4,6 @@ A node's *span* is the number of its first edge, shifted left by DEGREE_BITS, pl
 indices into ``targets`` and ``instances``. Flags are one byte for each node.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.explore.kernels.primitives import I32, I64, U8, U32, inline, load_sized, lowest_bit, prefetch, store_sized

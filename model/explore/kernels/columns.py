@@ -1,7 +1,5 @@
 """The instructions that work on whole registers, as LLVM vector code. LLVM adapts it to the processor."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from model.explore.kernels import opcodes as op

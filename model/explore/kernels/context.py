@@ -7,8 +7,6 @@ A *record* is a successor on its way to its shard: the words of the state, then 
 for the row of its source (its number, less that of the first state expanded) and 20 bits for the action instance.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.explore.layout import INSTANCE_BITS

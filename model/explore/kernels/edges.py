@@ -3,8 +3,6 @@
 An edge's target is written as its number in its shard, times the number of shards, plus the shard.
 """
 
-from __future__ import annotations
-
 from model.explore.kernels import context as c
 from model.explore.kernels import opcodes as op
 from model.explore.kernels.interpreter import expand

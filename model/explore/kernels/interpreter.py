@@ -1,7 +1,5 @@
 """Runs bytecode on tiles of states: computes their successors, counts their steps and logs events."""
 
-from __future__ import annotations
-
 from model.explore.kernels import context as c
 from model.explore.kernels import opcodes as op
 from model.explore.kernels.columns import count_lanes, occupied_groups, run_columns

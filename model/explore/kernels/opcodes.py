@@ -7,8 +7,6 @@ An instruction is `SIZE` words: the opcode, the destination, and four operands a
 into the workspace of the thread. A mask operand with its lowest bit set is negated.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.explore.kernels.context import ROWS

@@ -1,7 +1,5 @@
 """Pointers and machine operations for kernels. Every value is a 64-bit integer."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import ClassVar, Self
 

@@ -1,7 +1,5 @@
 """The rounds of a search: threads expand states of their shards, meet, and insert the successors."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.explore.kernels import context as c

@@ -7,8 +7,6 @@ almost every state that is compared is the right one. The top bits of the hash s
 A lookup misses the cache twice, for the bucket and for the state. Records go through a pipeline that prefetches both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

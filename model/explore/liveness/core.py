@@ -3,8 +3,6 @@
 If the graph does not fit in memory, states that cannot reach a cycle are trimmed first, and only the rest get edges.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

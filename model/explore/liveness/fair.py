@@ -5,8 +5,6 @@ is enabled somewhere and never taken, fair cycles must avoid those states, so th
 This is the emptiness check of Streett automata.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final

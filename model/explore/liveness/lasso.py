@@ -1,7 +1,5 @@
 """A greedy search for a short fair loop inside a fair component."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -5,8 +5,6 @@ event holds, or one step of a counted action. The loop that is shown must pass t
 gets this as one more weak demand, which is enabled wherever the event does not hold, and which a counted step meets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Finds the nearest violation of a liveness claim, by breadth-first search among the states without its goal."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

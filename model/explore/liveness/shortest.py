@@ -5,8 +5,6 @@ at most `_MAX_PAIRS` pairs, within a total work limit. Otherwise the greedy loop
 and the result says that it may not be shortest. It is never longer than the first start's greedy loop.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

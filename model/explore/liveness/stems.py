@@ -4,8 +4,6 @@ A stem has two phases: any states until the claim starts, then states without th
 their own numbers, so shortest stems are ordinary paths through levels.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -4,8 +4,6 @@ The language can only compare elements of a symmetric sort for equality, and fai
 that keeps the tables and the initial values therefore maps fair runs to fair runs, and such claims have one verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from model.explore.symmetry.classes import alike

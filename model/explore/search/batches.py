@@ -1,7 +1,5 @@
 """Batch boundaries. They affect the order of states, so they must not depend on threads, growth or interruptions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 # A batch is an eighth of a large level, up to eight usual batches. Larger batches need less synchronisation, but a

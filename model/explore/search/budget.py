@@ -1,7 +1,5 @@
 """The memory and time that remain for analyses after a search."""
 
-from __future__ import annotations
-
 import copy
 
 from gangproof.runtime.deadline import OUT_OF_MEMORY, Deadline, OutOfRoom

@@ -1,7 +1,5 @@
 """Tells a search when to give up, and when to report its progress. The search asks between two batches of states."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Final

@@ -1,7 +1,5 @@
 """Storage for the edges of the state graph: the steps that change the state, by shard and in order of their source."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Sequence
 from typing import Any, Final

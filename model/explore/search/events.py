@@ -6,8 +6,6 @@ part of the states) keeps a bit for each event, and writes to its log only when 
 these logs into one dictionary, from the number of an event to its first `Occurrence`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

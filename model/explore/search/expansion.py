@@ -15,8 +15,6 @@ Python and the kernel talk through arrays of integers: ``block.words`` for each 
 share. The constants ``c.NAME`` are positions in those arrays.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Growth of tables and state arrays within the budgets for states and memory."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Initial states: the combinations of initial values that satisfy the machine's constraints."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

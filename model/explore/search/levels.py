@@ -15,8 +15,6 @@ began to expand, and where it began to add states. That tells which batch has fo
 that batch again to find a predecessor.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from dataclasses import dataclass

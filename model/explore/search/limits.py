@@ -1,7 +1,5 @@
 """Limits and progress reports of a search."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 from typing import Final

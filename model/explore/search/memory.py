@@ -4,8 +4,6 @@ An array is an anonymous mapping. Untouched pages cost no memory, so it can rese
 arrays ask for huge pages, because TLB misses dominate random access to a large table.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import functools

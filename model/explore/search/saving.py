@@ -1,7 +1,5 @@
 """Decides when to write a checkpoint: on interruption, periodically, and before a budget drops states."""
 
-from __future__ import annotations
-
 import glob
 import os
 import time

@@ -20,8 +20,6 @@ expands those that it has, so it can find violations, but it is incomplete.
 A finished search keeps its states for the analyses that follow, such as liveness and the recovery of traces.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final, Protocol

@@ -1,7 +1,5 @@
 """One shard of the state space: its states in the order found, its hash table, and its block for the kernels."""
 
-from __future__ import annotations
-
 import array
 import bisect
 import math

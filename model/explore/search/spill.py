@@ -5,8 +5,6 @@ change. Old states are never written and rarely compared. Spilling costs one wri
 comparison with a spilled state.
 """
 
-from __future__ import annotations
-
 import mmap
 import os
 import tempfile

@@ -3,8 +3,6 @@
 `codegen.canon` compiles the same function for the search. This version also returns the permutation, for traces.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A spec cannot name single elements, so it can distinguish them in only two ways.
 error. Different constants in a table split the sort into classes.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Iterator, Mapping, Sequence

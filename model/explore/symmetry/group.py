@@ -1,7 +1,5 @@
 """Symmetry groups, and their action on cells."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

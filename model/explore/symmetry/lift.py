@@ -4,8 +4,6 @@ The permutation that canonicalises the current state translates the arguments of
 they differ by a symmetry of that state, so any of them is correct.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from model.explore.symmetry.canonical import Canonical

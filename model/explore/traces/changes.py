@@ -3,8 +3,6 @@
 A changed cell is marked by the top bit of its field, so marks can be counted, and joined over a run with OR.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

@@ -3,8 +3,6 @@
 The search logs only the first occurrence. The others are found by evaluating the event's condition over that level.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final

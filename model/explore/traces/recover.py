@@ -1,7 +1,5 @@
 """Reconstructs traces from the states of a finished search."""
 
-from __future__ import annotations
-
 import bisect
 import functools
 from collections.abc import Sequence

@@ -6,8 +6,6 @@ search limits that work. If there are too many ties, some are dropped and a note
 the number of threads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Final, Protocol

@@ -3,8 +3,6 @@
 States are numbered globally, shard by shard, so that analyses can keep arrays indexed by state.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ follow its last one, and none of them is terminal, then no run from there ends. 
 behind a heartbeat: all else has finished, and only the heartbeat moves.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -5,8 +5,6 @@ deleted, largest first, and the steps that stay enabled are replayed. Last, shor
 tried for as long as they help.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -4,8 +4,6 @@ Properties that need the whole state graph stay UNKNOWN. Walks run in batches un
 batch finds a violation.
 """
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from collections.abc import Callable, Iterator

@@ -3,8 +3,6 @@
 The kernels log each event only once, until `Stepper.forget` is called.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

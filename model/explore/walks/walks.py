@@ -4,8 +4,6 @@ All enabled steps of a visited state are checked, not only the one taken. Each b
 results do not depend on the number of threads.
 """
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass, field
 from typing import Final

@@ -3,8 +3,6 @@
 It shares no code with the explorer's lowering, so that Spin can expose a fault there.
 """
 
-from __future__ import annotations
-
 import copy
 import functools
 import itertools

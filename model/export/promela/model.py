@@ -4,8 +4,6 @@ Each option of the loop is an action instance, or a failing assertion that is en
 variables are hidden, so Spin stores only the machine's states.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 import textwrap

@@ -9,8 +9,6 @@ one after the other. It begins with a 0, which one more probe sets, so that no o
 All of this is compiled only with ``-Dcheck_NAME``. Without that flag, Spin stores the states of the spec and no more.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 
 from model.export.promela import terms

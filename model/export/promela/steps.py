@@ -1,7 +1,5 @@
 """One instance of an action as a ``d_step``: guard, faults, new values, claims on steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

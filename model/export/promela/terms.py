@@ -1,7 +1,5 @@
 """Promela expressions as text, with constant folding and value bounds."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """The properties of a TLA+ module, and its TLC configuration."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence

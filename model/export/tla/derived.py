@@ -4,8 +4,6 @@ Expressions that are equal up to their symbols become one definition. It is name
 it, which is found by source line.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 import linecache

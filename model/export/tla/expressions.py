@@ -1,7 +1,5 @@
 """Formats expressions in TLA+, over several lines if necessary."""
 
-from __future__ import annotations
-
 import copy
 import textwrap
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """A machine as a module of TLA+ and the configuration with which TLC checks it."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import textwrap

@@ -1,7 +1,5 @@
 """Valid TLA+ names, as close to the spec's as possible."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterable, Mapping

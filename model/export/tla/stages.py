@@ -1,7 +1,5 @@
 """An action with stages or named values in TLA+: each pass binds names to the new values of the variables."""
 
-from __future__ import annotations
-
 import copy
 import re
 from collections.abc import Iterable, Mapping

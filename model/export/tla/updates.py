@@ -3,8 +3,6 @@
 Additions to one cell are summed. Assigning a cell twice, or assigning and adding, sets ``written_twice``.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Sequence

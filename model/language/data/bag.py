@@ -3,8 +3,6 @@
 Fields over a sort index the counts. Each combination of the other fields has its own variable.
 """
 
-from __future__ import annotations
-
 import itertools
 from typing import Any, ClassVar
 

@@ -3,8 +3,6 @@
 The first message is in slot 1. Slots behind the last message hold the first value of each field, and no element.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar

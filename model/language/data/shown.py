@@ -1,7 +1,5 @@
 """Display values for sets, queues and bags: strings that also expose their parts for structured formats."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 type Plain = int | bool | str

@@ -4,8 +4,6 @@ Engines evaluate an expression in the stage that uses it. If it was built in an 
 has changed since, that stage saves the variable in a local one, and the expression reads the copy.
 """
 
-from __future__ import annotations
-
 import copy
 from dataclasses import replace
 

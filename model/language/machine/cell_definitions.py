@@ -3,8 +3,6 @@
 An `Environment` may contain too much, which here would doubt a machine because of a helper that it never calls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from types import CodeType, FunctionType

@@ -4,8 +4,6 @@ The search begins at the code that has declared the machine, and follows import 
 counts if ``design.py`` has ``from limits import QUOTA``, but an edit of the notebook's ``charts.py`` does not.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import functools

@@ -8,8 +8,6 @@ If In[1] is edited and runs again, ``m`` keeps the old limit, even if In[3] runs
 another value further down changes nothing: a new kernel would build the same machine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from gangproof.runtime.assignments import Assignment

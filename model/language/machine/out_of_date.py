@@ -20,8 +20,6 @@ a run of A. After each of the following, D would check a machine that a new kern
 - C is deleted. The machine still has its guard: `_deleted_changes`.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 

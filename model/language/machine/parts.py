@@ -5,8 +5,6 @@ value as an integer, its *raw* form: a number as itself, a boolean as 0 or 1, an
 position. So if ``Phase`` has PENDING and RUNNING, ``values(Phase)`` is ``range(2)``, and ``show(Phase, 1)`` is RUNNING.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass, field

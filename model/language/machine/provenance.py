@@ -3,8 +3,6 @@
 A machine that one cell creates and others change outlives their code. `out_of_date` compares it with the cells.
 """
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import dataclass
 from types import FrameType

@@ -1,7 +1,5 @@
 """``in_order`` and ``then`` divide an action into stages, each of which sees the writes before it."""
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Callable, Iterable, Iterator

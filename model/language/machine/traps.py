@@ -4,8 +4,6 @@
 State.NEW`` only sets a local name. An ``is`` whose operands are not certain is left to `identity`.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import itertools

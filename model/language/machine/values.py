@@ -1,7 +1,5 @@
 """``let`` names a value, and ``local`` declares a variable that lasts for one step."""
 
-from __future__ import annotations
-
 import ast
 import sys
 from dataclasses import replace

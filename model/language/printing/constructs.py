@@ -1,7 +1,5 @@
 """Prints an operation on a set, channel, timer or element from its source, since its expressions are an encoding."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import enum

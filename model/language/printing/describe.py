@@ -17,8 +17,6 @@ sizes.
 Local variables, nested loops and guards that follow writes are printed in full, but not as source that runs.
 """
 
-from __future__ import annotations
-
 import copy
 import enum
 import keyword

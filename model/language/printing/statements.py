@@ -1,7 +1,5 @@
 """Prints the lines of actions and properties."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import itertools

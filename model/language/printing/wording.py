@@ -3,8 +3,6 @@
 `model.explain.query` can parse the result if the names are identifiers, and no value is named by ``let``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from model.language.machine.machine import Machine

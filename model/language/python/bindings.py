@@ -1,7 +1,5 @@
 """The places in which Python keeps a value. Each remembers its value, so that it can have it again for a while."""
 
-from __future__ import annotations
-
 import operator
 from abc import ABC, abstractmethod
 from collections.abc import Sequence

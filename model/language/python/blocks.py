@@ -4,8 +4,6 @@ Both bodies run exactly once, whatever the size of the sort or the condition. A 
 afterwards, or in the next iteration, would have one value where the author means several.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from types import CodeType, FrameType, MappingProxyType
 from typing import Any

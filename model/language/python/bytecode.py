@@ -6,8 +6,6 @@ The checks for slips read instructions rather than the syntax tree because a spe
 standard input, the interactive prompt or ``exec``. Skipping the checks there could give a false HOLDS.
 """
 
-from __future__ import annotations
-
 import bisect
 import dis
 import functools

@@ -11,8 +11,6 @@ If such a loop raises for one item alone, then it raises for every tuple with th
 ``if not any(size <= quota for size in sizes): raise`` does not, because a second item may prevent the error.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Collection, Iterator
 from types import FrameType

@@ -4,8 +4,6 @@ A statement is reported if Python discards its value, it records no guard or wri
 builds ends up in the spec. This also covers a helper that is called without ``require``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from types import CodeType
 

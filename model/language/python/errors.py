@@ -1,7 +1,5 @@
 """Source locations, and the error for a mistake in a spec."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import enum

@@ -4,8 +4,6 @@ Python leaves the block whatever the condition, so the code after it would never
 the keyword. A spec from standard input or ``exec`` has no source, so the path out of the block is checked instead.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 import linecache

@@ -1,7 +1,5 @@
 """The comment ``# intended``, by which an author accepts code that looks like a mistake."""
 
-from __future__ import annotations
-
 import re
 from types import CodeType
 

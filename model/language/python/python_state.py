@@ -1,7 +1,5 @@
 """A snapshot of the mutable Python objects that a loop or an action uses, to see afterwards what it has changed."""
 
-from __future__ import annotations
-
 import operator
 import random
 from collections import Counter, defaultdict, deque

@@ -4,8 +4,6 @@ Bodies refer to a helper through closures, modules and classes, which other mach
 Instead the function's own code is exchanged for a while.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import threading

@@ -3,8 +3,6 @@
 ``lambda: [j + 1 for j in range(jobs)]`` gives a list for any number of jobs, so ``is None`` learns nothing from it.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import math

@@ -1,7 +1,5 @@
 """The syntax tree of a spec's source. A spec from standard input or ``exec`` has none."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import linecache

@@ -11,8 +11,6 @@ a header, the variables, and then the stack. The height of the stack at each ins
 Only `replace_callee` writes. tests/model/language/test_stack.py compares the heights with the compiler's.
 """
 
-from __future__ import annotations
-
 import ctypes
 import dis
 import functools

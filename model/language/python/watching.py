@@ -5,8 +5,6 @@ instructions on and off for a whole function, so a profiler or another thread ca
 nothing must not pass. So each reported instruction has to be a successor of the one before it.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from types import CodeType, FrameType

@@ -4,8 +4,6 @@ Python does not report the assignment, so the name is read where it is used, but
 A name through which the variable is written is left to `working_copies`. This reads bytecode, so it needs no source.
 """
 
-from __future__ import annotations
-
 import functools
 import gc
 from collections import deque

@@ -1,7 +1,5 @@
 """Tells which functions of a notebook belong to a machine. All cells share one namespace, which only grows."""
 
-from __future__ import annotations
-
 import sys
 import traceback
 from collections.abc import Collection, Mapping

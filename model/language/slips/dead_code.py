@@ -1,7 +1,5 @@
 """Finds code that does not run, or does not run to its end, whatever the spec's parameters are."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import enum

@@ -13,8 +13,6 @@ build about three times as slow, and a search over sizes builds hundreds of mach
 There is no watch under a debugger, nor between the statements of a cell. `outside_bodies` reads the source there.
 """
 
-from __future__ import annotations
-
 import enum
 import sys
 from collections.abc import Hashable

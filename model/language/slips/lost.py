@@ -4,8 +4,6 @@ Which expressions are unused is known exactly. One is excused if a Python decisi
 could have used it with other parameters.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator, Sequence
 

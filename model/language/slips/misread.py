@@ -1,7 +1,5 @@
 """Finds Python that means something other than it seems to say."""
 
-from __future__ import annotations
-
 import ast
 import enum
 import itertools

@@ -1,7 +1,5 @@
 """What the names in a spec's source stand for: known values, or else the expressions that are assigned to them."""
 
-from __future__ import annotations
-
 import ast
 import builtins
 import enum

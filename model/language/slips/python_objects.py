@@ -7,8 +7,6 @@ The operands do not show whether that is a slip, because a helper may ask in the
 argument. So this module reads the source.
 """
 
-from __future__ import annotations
-
 import ast
 import operator
 from collections.abc import Collection

@@ -9,8 +9,6 @@ A second name is also a correct way to write a variable, as in ``take(free)``, `
 - An expression makes sense only for two values, such as ``free - left`` or ``free.next = left``.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The machine inside a checkpoint or a trace. With it, the file opens after the bundled spec has changed."""
 
-from __future__ import annotations
-
 import base64
 import json
 import zlib

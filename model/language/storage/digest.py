@@ -1,7 +1,5 @@
 """Identifies a machine in checkpoints and sweep results, so that a changed spec is noticed."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterator, Mapping

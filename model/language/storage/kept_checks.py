@@ -7,8 +7,6 @@ check, and so its files have another digest. Their states and steps are the same
 A variation notes each check that it renews in ``Machine._kept_checks``. Only this module reads those notes.
 """
 
-from __future__ import annotations
-
 import copy
 
 from model.language.machine.machine import Machine

@@ -5,8 +5,6 @@ differs, and another release wrote it, it opens. Changes count as the same if th
 wording. The effect of a replaced helper or a weakened property includes bundled code, and some edits have no wording.
 """
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import enum

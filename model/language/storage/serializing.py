@@ -4,8 +4,6 @@ The data is a list of nodes, each after those that it refers to, and the last is
 from it. The names in `FIELDS` are a stored format: a later release must still read them.
 """
 
-from __future__ import annotations
-
 import enum
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What the readers of stored files share about files that an earlier release wrote."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from collections.abc import Mapping, Sequence

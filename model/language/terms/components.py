@@ -1,7 +1,5 @@
 """What a `Machine` holds besides its variables and properties: sorts, actions, cells and scopes."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@
 false in every state. The text of a helper does not show which of the two it gets, and no class can overload ``is``.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import enum

@@ -4,8 +4,6 @@ Engines index cells only by symbols. A read becomes a quantifier that selects th
 conditional write for every element.
 """
 
-from __future__ import annotations
-
 import contextlib
 from abc import ABC, abstractmethod
 from collections.abc import Iterator

@@ -8,8 +8,6 @@ dictionary among the operands of the running instruction, and looks at its keys.
 The comment ``# intended`` accepts the line.
 """
 
-from __future__ import annotations
-
 import enum
 import linecache
 from collections.abc import Iterable, Iterator

@@ -5,8 +5,6 @@ value for all elements, and the spec would silently mean something else. An acti
 that it increments is not part of the state.
 """
 
-from __future__ import annotations
-
 import itertools
 import sys
 from collections.abc import Iterator

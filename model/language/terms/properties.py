@@ -8,8 +8,6 @@ A *sort*, such as ``Job``, is a finite set. A *variation* is a changed copy of a
 must happen in the end, in each run that is *fair*: one that does not neglect the actions in its ``fairness`` forever.
 """
 
-from __future__ import annotations
-
 import enum
 import itertools
 from dataclasses import KW_ONLY, dataclass, field, replace

@@ -1,7 +1,5 @@
 """Traversal, substitution and balanced combination of expressions."""
 
-from __future__ import annotations
-
 import copy
 import itertools
 import operator

@@ -1,7 +1,5 @@
 """What a variation has changed, so that `combining` can tell whether two variations are independent."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from model.language.python.errors import Location

@@ -1,7 +1,5 @@
 """`combine`: applies variations that were written independently of each other."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 from typing import NamedTuple

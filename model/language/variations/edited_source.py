@@ -4,8 +4,6 @@ A spec may list an enum outside its bodies only to label a picture or to write a
 gives the machine that `add_members` gives, no such list matters. The cells of a notebook are never run.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import contextlib

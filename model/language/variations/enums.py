@@ -4,8 +4,6 @@ In a body of the variation, the two behave as one class: both list all members, 
 That object is the *original* member, of the first class that had the name. Everywhere else the old class is unchanged.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 import itertools

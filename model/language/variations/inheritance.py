@@ -1,7 +1,5 @@
 """Tells the parts that a user's variation declares from those that it inherits."""
 
-from __future__ import annotations
-
 from gangproof.runtime.owners import owner_of
 from model.language.machine.machine import Machine
 from model.language.python.errors import Location

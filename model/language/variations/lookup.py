@@ -1,7 +1,5 @@
 """Finds the variables, helpers and other names of a spec, for its variations."""
 
-from __future__ import annotations
-
 from collections import ChainMap
 from types import FunctionType, MethodType
 from typing import Any, NoReturn

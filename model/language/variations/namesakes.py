@@ -3,8 +3,6 @@
 That happens if the name was rebound, if its cell has run twice, or if its file was loaded twice.
 """
 
-from __future__ import annotations
-
 import enum
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Records how a user has worded each edit of a bundled spec. A stored file's `Stamp` is made of that."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from contextvars import ContextVar

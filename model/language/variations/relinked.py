@@ -9,8 +9,6 @@ A *check* is a generated property. It says that an action or a property never in
 is generated again whenever its subject changes.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Collection, Mapping
 

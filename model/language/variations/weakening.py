@@ -1,7 +1,5 @@
 """Edits of a property that do not restate it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from types import FunctionType

@@ -3,8 +3,6 @@
 Parts of the bundled spec count by name only, so the result stays the same when a release changes them.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import dataclasses

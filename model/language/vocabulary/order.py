@@ -1,7 +1,5 @@
 """The successor and predecessor of an element of an ordered sort."""
 
-from __future__ import annotations
-
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Expr, Quantified, Symbol
 from model.language.terms.indexing import ComputedElement, Selection, bound_symbol

@@ -1,7 +1,5 @@
 """``sum_ count_ all_ any_ min_ max_`` close a generator over sorts or Python values; ``first`` needs an order."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterable

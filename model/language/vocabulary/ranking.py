@@ -1,7 +1,5 @@
 """The element with the least or the greatest key."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Shares, such as usage over weight. They are compared by multiplying, so nothing is rounded."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any

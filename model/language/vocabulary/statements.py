@@ -1,7 +1,5 @@
 """``require``, ``when`` and ``choose`` for actions, and ``after`` for step properties."""
 
-from __future__ import annotations
-
 import enum
 import itertools
 import sys

@@ -7,8 +7,6 @@ The tables come from `declarations`, without a full build. So this search can mi
 suspect, which the caller must build and check.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final

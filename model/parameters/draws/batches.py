@@ -1,7 +1,5 @@
 """What a search of many sets at once has found. Both `nearby_batches` and `small_values` search in such batches."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ Each point gets a breadth-first search of a bounded number of states. If that en
 numbers call for, random walks follow. The budgets count work and not time, so the same input gives the same answer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Final

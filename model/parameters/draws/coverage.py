@@ -1,7 +1,5 @@
 """Counts the sets that the draws have searched, so that the answer can say how far it looked."""
 
-from __future__ import annotations
-
 import operator
 from collections import Counter
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Points that often show a fault, and that a strategy reaches late or never."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ sign of that is a *missing* action: one that fires at the given point, and nowhe
 that point, so its violation counts like any other. But an answer shows it last, and the search goes on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 

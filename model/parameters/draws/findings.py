@@ -9,8 +9,6 @@ Every violation counts, but some examples convince more than others. From best t
 The search goes on until it has an example of the first kind. Among equals, the first example stays.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -14,8 +14,6 @@ each set first draws how many parameters change, and how far their numbers reach
 equally likely. This is bad at a fault that needs a large number or an exact sum, which `strategies` and `examples` try.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from random import Random

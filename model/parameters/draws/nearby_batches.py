@@ -15,8 +15,6 @@ A parameter that changes a table may also change a body, which a `BatchSearch` d
 and what it finds is only a suspect.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator

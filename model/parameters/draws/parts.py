@@ -7,8 +7,6 @@ With ``size=1..3 quota=1..4 limit=1..3`` and a default of 4 for ``quota``, the p
 - a pair: ``size=1..2 limit=1..2``, with ``quota=4``
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace

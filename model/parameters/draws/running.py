@@ -1,7 +1,5 @@
 """Runs Hypothesis so that the same input gives the same examples, whatever the caller's settings are."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import random

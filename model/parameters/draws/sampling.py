@@ -4,8 +4,6 @@ A box is *open* once the spec has been built with symbols in place of its number
 for many sets, for each outcome of the spec's comparisons. `model.parameters.ranges` has the method.
 """
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import math

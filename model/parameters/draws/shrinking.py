@@ -7,8 +7,6 @@ every choice is from a list that ends with what the failing point has, and which
 For ``quota=7`` with a default of 4, the list is 4, 1, 2, 3, 4, 5, 6, 7. The shrinker then moves towards the front.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from collections.abc import Callable, Sequence

@@ -8,8 +8,6 @@ it is too costly, they fall back to its `parts`.
 A *pair* is a part in which only two parameters vary. A `Decision` searches one path through the spec's Python code.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The parameters of a spec that a search may change, and the values that it may give them."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace

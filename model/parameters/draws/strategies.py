@@ -1,7 +1,5 @@
 """Has Hypothesis draw points. Faults sit where a limit just takes some demands, so most values follow earlier ones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 

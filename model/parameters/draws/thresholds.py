@@ -4,8 +4,6 @@ The searches for counterexamples try values near these numbers. A name is ``open
 parameter, so that its present numbers are no thresholds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from types import CodeType, FunctionType
 from typing import Final

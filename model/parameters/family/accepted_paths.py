@@ -13,8 +13,6 @@ The function is called on *stand-ins* for its open parameters, once for each out
 Unreadable is raised if a path can be neither followed nor left out. `subject` explains the `OpenParameters`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final

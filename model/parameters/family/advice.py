@@ -1,7 +1,5 @@
 """What to write in place of a use of a parameter that a proof cannot follow. No verdict depends on this."""
 
-from __future__ import annotations
-
 import ast
 import linecache
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Builds the machines that a proof for any size is about."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

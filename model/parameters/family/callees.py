@@ -4,8 +4,6 @@
 identity unseen, as ``operator.is_`` does, so it gets none unless it is listed here. Listed Python code is not watched.
 """
 
-from __future__ import annotations
-
 import functools
 import gc
 import operator

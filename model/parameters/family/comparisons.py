@@ -12,8 +12,6 @@ stand-in *carries* the ordinary value from which it started. The `Region` of a p
 its `Form` is its machine. `by_size` lets a spec compute anything from open parameters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ position. So the paths ``max(sizes) <= quota, jobs > 1`` and ``max(sizes) <= quo
 for each Job.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final

@@ -9,8 +9,6 @@ A *size* is a parameter that sets the number of elements of a sort, and a *value
 *bounds* of one are its least value, and its greatest or None. `by_size` hides a computation from the proof.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final

@@ -9,8 +9,6 @@ A *sort* is a kind of element, such as ``Job``, and a *size* is a parameter that
 machine of one path, and `built` gives the machine for ordinary values, or None if the spec rejects them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """Finds where a spec reads back what is excused. An excuse may depend on a size, and would pass it on."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import sys

@@ -1,7 +1,5 @@
 """A machine whose numbers may be terms over open parameters."""
 
-from __future__ import annotations
-
 import copy
 import functools
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping

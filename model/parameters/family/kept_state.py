@@ -14,8 +14,6 @@ Names are matched without regard to the order of statements, so it may report to
 library's function is taken to change its first argument only if it is called as a statement, as ``heappush`` is.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 from collections.abc import Callable, Iterator, Sequence

@@ -9,8 +9,6 @@ A cache would give these calls the same old value, so each follows a new load of
 running script cannot be loaded again. There is no proof then, if the source shows that the spec may keep something.
 """
 
-from __future__ import annotations
-
 import functools
 import inspect
 from collections.abc import Callable, Collection, Mapping

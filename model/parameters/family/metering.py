@@ -1,7 +1,5 @@
 """Stops a call of a spec's function that does too much work. A `by_size` may list all subsets of 200 jobs."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Sequence

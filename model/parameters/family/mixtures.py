@@ -16,8 +16,6 @@ parameters are numbers, or all are tuples. This covers the mixtures between the 
 4. The language takes each parameter on its own, and both extremes are shown to build the same machine.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Collection, Sequence
 

@@ -4,8 +4,6 @@ The objects exist when `kept_state` reads the source, so their present contents 
 and ``TABLE["queues"]`` a list. A method counts as a write unless there is a reason to think that it only reads.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 import inspect

@@ -13,8 +13,6 @@ of the value cannot vary. Once a library has got a stand-in, the Python of libra
 The operands come from the interpreter's stack, so it does not matter how the spec names or stores them.
 """
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import enum

@@ -1,7 +1,5 @@
 """Sets of values of open parameters, given by comparisons. z3 tells which are empty, and finds their members."""
 
-from __future__ import annotations
-
 import bisect
 import functools
 from collections.abc import Callable, Mapping, Sequence

@@ -8,8 +8,6 @@ For ``design(jobs=1, size=(2,), quota=3)`` with all three open, ``jobs`` is a si
 The stand-ins carry 2, 2 and 3, since a spec with one job may be simpler than others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final

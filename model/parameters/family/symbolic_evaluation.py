@@ -22,8 +22,6 @@ values are to be covered. The function gets a *stand-in* for it, which records e
 The package's docstring says why this is sound. Unreadable is raised wherever the argument fails.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

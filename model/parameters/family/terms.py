@@ -1,7 +1,5 @@
 """Terms over open parameters. The name of a tuple means its item at any one position, and ``max(sizes)`` is a name."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

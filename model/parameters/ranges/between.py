@@ -1,7 +1,5 @@
 """A range of values for a parameter."""
 
-from __future__ import annotations
-
 import operator
 import re
 from dataclasses import dataclass

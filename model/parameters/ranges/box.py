@@ -1,7 +1,5 @@
 """A box: every combination of the values in some ranges."""
 
-from __future__ import annotations
-
 import functools
 import math
 import random

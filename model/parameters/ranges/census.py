@@ -5,8 +5,6 @@ The census tries the diagrams first, and compares some of their results with the
 much, it takes the sets one by one.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Hashable, Iterable, Mapping, Set
 from typing import Final, Protocol

@@ -1,7 +1,5 @@
 """The sets of one box that have each *fact*, such as "this property is violated", as diagrams."""
 
-from __future__ import annotations
-
 import functools
 import random
 from collections import defaultdict

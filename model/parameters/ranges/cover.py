@@ -10,8 +10,6 @@ With ``gangs=2..3 size=1..3``, the first attempt fails because ``gangs`` is a si
 the 9 sets of ``size[0]`` and ``size[1]``, and for ``gangs=3`` another has 27.
 """
 
-from __future__ import annotations
-
 import abc
 from collections.abc import Mapping, Sequence
 from typing import Final, Protocol

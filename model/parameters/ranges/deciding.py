@@ -5,8 +5,6 @@ foreseen. So the explorer takes a sample, and goes on alone if the rest is cheap
 explorer keeps sampling beside them, because it often meets a fault long before they end.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import math

@@ -3,8 +3,6 @@
 A *state* has the values of the cells other than the numbers, as the bit fields of one integer.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator

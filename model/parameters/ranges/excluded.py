@@ -1,7 +1,5 @@
 """Searches the sets that an assumption excludes. If few of them have a fault, the rule is stricter than it need be."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 This is the fixpoint of Emerson and Lei, for all sets at once. The result is exact at sets without an invalid step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """The state graph of all sets together. A state or a step is kept once, with the sets that have it."""
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ lengths. Then they follow a size that the user has changed, then they are single
 small length.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping
 from typing import Final

@@ -1,7 +1,5 @@
 """Builds and searches one set of a `Question`, as the plain command does."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A property is VACUOUS here at each set where it has no case or checks nothing, e
 build of that set could read an excuse from `by_size`.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Set

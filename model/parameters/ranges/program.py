@@ -1,7 +1,5 @@
 """One ground program for many sets of values. Each number of the box becomes a cell that no action writes."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The ranges as the user gives them, and the box that they stand for once the lengths of the tuples are known."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """One row for each set of a `Census`, or for a uniform sample of them."""
 
-from __future__ import annotations
-
 import functools
 import random
 import warnings

@@ -1,7 +1,5 @@
 """What `check` and `diff` with ranges both keep about the sets that they have covered."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field

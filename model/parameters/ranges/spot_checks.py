@@ -1,7 +1,5 @@
 """Compares the search of an open program with plain builds, at a few of its sets. Nothing else checks that search."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 from typing import Final

@@ -6,8 +6,6 @@ in the set nearest to the defaults, and never in this one. That is only a sign, 
 which violation is shown first, and how long the search goes on.
 """
 
-from __future__ import annotations
-
 import functools
 from dataclasses import dataclass, replace
 

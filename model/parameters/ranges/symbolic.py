@@ -1,7 +1,5 @@
 """Searches all sets of an open program at once. Each result is the exact diagram of the sets that have it."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Calls a spec's function on the open numbers of a box, and lowers the machine of each path through its comparisons."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Hashable, Sequence, Set
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ level ``k - a`` into level ``k``, and each level is a part of the one before. A 
 levels stay the same for longer than the greatest amount, a loop adds to the cost, and there is no limit.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections import defaultdict, deque

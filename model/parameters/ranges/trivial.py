@@ -5,8 +5,6 @@ those sets, we ask for a state in which the property is false at some candidate,
 state makes it false. When there is no further such state, the property is true for all values at those that are left.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final

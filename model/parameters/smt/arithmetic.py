@@ -3,8 +3,6 @@
 Nothing overflows, because their width comes from the bounds that the lowering computes for each expression.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any, Final
 

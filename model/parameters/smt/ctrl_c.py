@@ -5,8 +5,6 @@ therefore turned off. Python's handler cannot run until the query returns, so a 
 descriptor and ends the query.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

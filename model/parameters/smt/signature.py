@@ -1,7 +1,5 @@
 """The z3 signature of a machine: uninterpreted sorts, and functions for variables and counters."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field

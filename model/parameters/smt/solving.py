@@ -1,7 +1,5 @@
 """z3 queries within a time limit."""
 
-from __future__ import annotations
-
 import contextlib
 import contextvars
 from collections.abc import Iterator, Sequence

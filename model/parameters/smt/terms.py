@@ -1,7 +1,5 @@
 """Simplifying constructors, substitution and canonical names for expressions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -9,8 +9,6 @@ lower or upper bound of a variable's range. The ends are the parts of the built-
 use one only if its invariant has it. A `Translation` is the machine in the prover's logic.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

@@ -7,8 +7,6 @@ Beside its own properties, each machine has three built-in ones: DEADLOCK_FREE, 
 ONE_WRITE (no step writes a cell twice). A `Claimed` is the row of the answer for one property.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final
 

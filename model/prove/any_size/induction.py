@@ -14,8 +14,6 @@ result goes to `Acceptance`, which checks it again, so a mistake here gives only
   those that have used theirs. Work under ``tries.aside()`` is optional, and is silently left when its share is spent.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Sequence

@@ -1,7 +1,5 @@
 """Formats quantified lemmas and counterexamples to induction in the spec's syntax."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import z3

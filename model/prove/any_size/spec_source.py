@@ -1,7 +1,5 @@
 """Writes formulas in the spec language, so that a user can paste them into the spec's function."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import itertools

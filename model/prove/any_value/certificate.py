@@ -10,8 +10,6 @@ Verification opens the layouts again, and takes only the lemmas from the file. T
 own writer, which has the real products, and shares no code with `encoding`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 from collections.abc import Iterator, Sequence

@@ -5,8 +5,6 @@ global breaks that rule, and its open program then has ``4`` where the quota sho
 large, both must have the same ranges, constants and initial values, and take the same steps from some states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 

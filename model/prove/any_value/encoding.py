@@ -7,8 +7,6 @@ z3 rarely decides products of two unknowns, such as a fair share's ``used * weig
 their values, so a product may be left *opaque*: an unknown of its own. That only adds states, so a proof still holds.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import z3

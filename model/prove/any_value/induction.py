@@ -6,8 +6,6 @@ samples, or a run that violates the claim. For example, a guard that lets a clus
 ``total=49``. No small set shows the fault, but the step fails at ``total=50``, and exploring that set finds the run.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Turns a layout into ground programs that stand for all its sets, and says in words which sets those are."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence, Set
 from dataclasses import dataclass
 from typing import Any

@@ -5,8 +5,6 @@ or it can show a violation. If it does neither, the answer does not mention it a
 only if every selected property is proved in the given one.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass

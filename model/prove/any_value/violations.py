@@ -1,7 +1,5 @@
 """Finds the violations of an answer. Each comes from a plain build, so that no mistake in an open program gives one."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from typing import Any, Final

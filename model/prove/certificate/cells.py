@@ -1,7 +1,5 @@
 """The names of cells, values and steps in a certificate, which follow the spec."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language import Machine

@@ -4,8 +4,6 @@ The certificate is regenerated from the spec and the file's lemmas, and any diff
 checks in a separate process.
 """
 
-from __future__ import annotations
-
 import copy
 import enum
 from collections.abc import Callable, Sequence

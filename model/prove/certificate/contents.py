@@ -1,7 +1,5 @@
 """What a certificate consists of, and how its definitions are named."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

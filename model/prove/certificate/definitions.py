@@ -4,8 +4,6 @@ State 0 is any state, not only an initial one. The names in state 1 have a prime
 Formulas use integers, so the check does not trust the width of the prover's bit vectors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ A certificate is never trusted to say what the spec was. Its lemmas must prove t
 translation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Turns a proof into a certificate file."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Each check asks for a counterexample, so the solver must answer unsat. The check
 `definitions` gives to the initial states, the steps, the invariant and the claims.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from model.prove.certificate.contents import FilePart, disjunction, in_state

@@ -1,7 +1,5 @@
 """Runs cvc5 in a process of its own, which ends when this one does."""
 
-from __future__ import annotations
-
 import json
 import queue
 import subprocess

@@ -1,7 +1,5 @@
 """Reads a certificate's header and lemmas. The rest is only compared."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

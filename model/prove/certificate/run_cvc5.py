@@ -3,8 +3,6 @@
 It imports nothing of gangproof, so that the check is independent of the prover.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Reads and writes the S-expressions of SMT-LIB."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Ground expressions as SMT-LIB terms over the integers."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Final

@@ -4,8 +4,6 @@ Verification generates the certificate again and compares it with the stored fil
 and differs, `earlier_releases` checks its lemmas instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Converts Spacer's answers to ground expressions."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import z3

@@ -1,7 +1,5 @@
 """Checks Spacer's invariants: each conjunct must hold initially and after every step."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -3,8 +3,6 @@
 The reachable states are the least relation that contains the initial states and is closed under every action.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Proves claims with Spacer, checks its answers, and formats them in the spec's syntax."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

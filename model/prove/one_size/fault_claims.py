@@ -10,8 +10,6 @@ they would prove ``used <= 3`` even if a step added 10. So a proof is *condition
 A proof that stays conditional is withdrawn, and reported as UNKNOWN.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.language.terms.properties import NO_FAULT, ONE_WRITE

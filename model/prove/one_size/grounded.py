@@ -1,7 +1,5 @@
 """One machine in the forms that the prover needs, with the limits of its run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 

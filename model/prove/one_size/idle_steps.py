@@ -4,8 +4,6 @@
 each state must be shown to have another step: by a complete exploration, or else by induction.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from model.explore import Exploration

@@ -5,8 +5,6 @@ until it has an answer, a `Claimed`. The two *fault claims* of `NO_FAULT`, that 
 twice, are always among the claims, because the other proofs may need them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Final

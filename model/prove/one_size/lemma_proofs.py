@@ -3,8 +3,6 @@
 For example: "inductive at k = 1, with 2 lemmas and 1 property of 7 atoms". An *atom* is one comparison.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from model.language import Machine

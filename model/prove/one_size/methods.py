@@ -13,8 +13,6 @@ an induction over k steps is that runs of k - 1 steps have been searched. A `Blo
 induction step fails, and which may be unreachable.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Sequence
 from typing import Final

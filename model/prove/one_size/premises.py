@@ -7,8 +7,6 @@ proved, the property is VACUOUS. Otherwise its answer mentions that the premise 
 An `Event` names one premise of one property.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from typing import Final

@@ -6,8 +6,6 @@ any superset, a counterexample to induction for any set that it satisfies. A sol
 its models violates it, the lightest first: formulas and cores stay small.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Set
 from dataclasses import dataclass, field
 from typing import Final

@@ -7,8 +7,6 @@ not samples themselves.
 The search uses a subset of the samples, and adds any other sample that refutes a clause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final

@@ -5,8 +5,6 @@ samples modulo a prime. Small vectors are kept, and checked exactly against the 
 earlier ones, which keeps the equalities short.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final
 

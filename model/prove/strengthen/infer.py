@@ -5,8 +5,6 @@ matter. `learn` looks for a few quantified lemmas that a person can read, and ma
 counts, not by time, so the proof does not depend on the load of the machine.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace

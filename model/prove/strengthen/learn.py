@@ -5,8 +5,6 @@ Quantified lemmas are preferred to clauses about particular cells. The samples a
 initially and after every step.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set

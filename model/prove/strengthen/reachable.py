@@ -7,8 +7,6 @@ search always ends with a proof. The lemmas are more numerous than those of `lea
 The explorer is not trusted: z3 shows that each lemma holds initially and after every step.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from typing import Final

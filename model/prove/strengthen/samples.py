@@ -1,7 +1,5 @@
 """Evaluates ground expressions in many states at once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import numpy as np

@@ -7,8 +7,6 @@ the sampled states, they become one quantified lemma, a `Schema`, which is shown
 This is only a guess. Each of the clauses must still be proved.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import Final

@@ -5,8 +5,6 @@ z3's own core minimisation can overflow the stack (5.4.1). The effort is bounded
 result does not depend on load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Set
 from typing import Final
 

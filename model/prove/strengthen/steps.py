@@ -3,8 +3,6 @@
 An instance matters to a lemma only if it writes a cell that the lemma reads.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Final
 

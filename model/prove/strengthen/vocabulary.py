@@ -1,7 +1,5 @@
 """The atoms of lemmas: values of cells, the spec's own conditions, and comparisons of its terms."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,8 +1,6 @@
 """The layout of a trace as a Gantt chart and as a sequence chart. Both need only the trace: a cell's name, such as
 ``placeholders[app1, node2]``, says which elements it is about."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 A drawing needs no style sheet and no library. Text is wrapped and never cut.
 """
 
-from __future__ import annotations
-
 import colorsys
 import itertools
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 A timeline is a plain table, without scripts, so it stays readable where a viewer strips styles.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import sys

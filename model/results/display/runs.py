@@ -1,7 +1,5 @@
 """A run as a block of a document: its story in every medium, and its picture and timeline where HTML is shown."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

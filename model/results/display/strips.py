@@ -1,7 +1,5 @@
 """A run as a short strip of pictures: which states to show, and what to mark in them."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Iterator, Sequence

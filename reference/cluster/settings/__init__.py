@@ -1,7 +1,5 @@
 """The user's scheduler configuration: settings that only one system has."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from reference.cluster.settings.kubernetes import KubernetesSettings

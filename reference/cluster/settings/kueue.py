@@ -1,7 +1,5 @@
 """Settings that only Kueue has: flavors, quotas, queue policies, and the admission of each Workload."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Settings that only Volcano has: volcano-scheduler.conf, and the state of Queues and PodGroups."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

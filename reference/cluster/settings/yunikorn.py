@@ -1,7 +1,5 @@
 """Settings that only YuniKorn has."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from typing import Final

@@ -10,8 +10,6 @@ Only what affects placement is written: requests, taints, selectors, node affini
 left out here is silently lost, so `policies.in_batches` refuses clusters that have other rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 

@@ -14,8 +14,6 @@ allow. With a quota of 4 GPUs, and gangs a, b and c of 2 GPUs each:
 Each gang is offered at most once, in the order of priority and then of submission.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -1,7 +1,5 @@
 """Talks to the Go program of an example."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -4,8 +4,6 @@ Besides its request, the model needs to know whether the pod ends, and where it 
 gang that requires one rack, for example, gets that rack as a node selector, although its own spec has none.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Reads PodDisruptionBudgets."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Counts the pods of a gang, and derives its state from the counts."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster import (

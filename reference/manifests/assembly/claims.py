@@ -4,8 +4,6 @@ Devices and attachments become resources. Unlike other resources, no queue share
 device, so a gang that has to compete for them may get a caveat.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

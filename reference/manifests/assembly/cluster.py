@@ -4,8 +4,6 @@ The gangs are put in the order of submission. A bound pod that no gang has taken
 *foreign* pod: it takes room on its node, and is charged to no queue.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

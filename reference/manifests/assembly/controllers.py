@@ -1,7 +1,5 @@
 """Gives gangs and bound pods the controller of their workload."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Sequence
 from dataclasses import replace

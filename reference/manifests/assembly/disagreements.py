@@ -1,7 +1,5 @@
 """Names the gangs whose pods contradict the scheduler's books. Predictions use the books, but verdicts must not."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

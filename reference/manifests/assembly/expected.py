@@ -1,7 +1,5 @@
 """Pods that a controller may create at a time which the input does not show, and the taints that cause some of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

@@ -4,8 +4,6 @@ Their caveats put every gang in doubt. They are also listed in ``Cluster.expecte
 those caveats with ones for the gangs that the pods can really affect.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Reports what the model leaves out of a gang's objects and pods."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ If one of four workers is in CrashLoopBackOff or is being evicted, the other thr
 then marked as having a failing peer, which makes their own lifetimes uncertain.
 """
 
-from __future__ import annotations
-
 from reference.cluster import (
     Application,
     Caveat,

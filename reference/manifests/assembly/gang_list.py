@@ -4,8 +4,6 @@ Readers add gangs in any order, but schedulers serve the oldest first. So the ga
 by creation time, and then in the order of the files. A manifest has no creation time, and follows all live gangs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

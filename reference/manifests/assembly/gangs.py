@@ -1,7 +1,5 @@
 """Turns the pods of a gang into task groups. All queue systems share these steps."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

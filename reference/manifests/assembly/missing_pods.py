@@ -1,7 +1,5 @@
 """The pods that a workload's controller has yet to create."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

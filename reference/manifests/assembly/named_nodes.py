@@ -3,8 +3,6 @@
 The model has such a pod wait for its node. That is right only if the pod fits at once, and has no rival.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache, reduce
 from typing import Final

@@ -1,7 +1,5 @@
 """Applies a ResourceQuota's limits on the number of objects, such as ``count/jobs.batch``."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final

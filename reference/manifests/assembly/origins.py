@@ -1,7 +1,5 @@
 """Reads what a plan of evictions must know about a bound pod, and about a waiting gang."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Sequence

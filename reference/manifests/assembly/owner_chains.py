@@ -1,7 +1,5 @@
 """Follows ownerReferences through the objects of the input, as from a pod to its Job and on to a JobSet."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

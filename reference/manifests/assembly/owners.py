@@ -1,7 +1,5 @@
 """Finds the workload behind each gang."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster.owners import Ownership

@@ -4,8 +4,6 @@ A JobSet owns Jobs, and those own pods. Only the JobSet becomes a ``Workload``, 
 pod that exists gets that workload, and a role: the pod set that it comes from. Templates stand for the other pods.
 """
 
-from __future__ import annotations
-
 import contextlib
 import copy
 from collections.abc import Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ scheduling gate, nothing is left, and the gang has a *hold*: the reason why no s
 pods are on hold, their task groups are left out, provided that the gang can start without them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from reference.cluster import (

@@ -1,7 +1,5 @@
 """Builds the tree of queues that name their parents, as those of Volcano, Kueue and KAI do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 

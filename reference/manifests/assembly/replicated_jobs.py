@@ -1,7 +1,5 @@
 """Sorts the pods of a JobSet into its Jobs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

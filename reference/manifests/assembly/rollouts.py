@@ -1,7 +1,5 @@
 """Marks the services that have pods of several revisions, or more pods than replicas. Some of those pods will go."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import replace

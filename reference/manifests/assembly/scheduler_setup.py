@@ -4,8 +4,6 @@ The defaults describe a cluster without a gang scheduler, which has one queue wi
 example, replaces ``queues`` with the tree of its Queue objects, and adds its plugins to ``settings``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Final
 

@@ -3,8 +3,6 @@
 Each slice is a task group, and a composite group states how many are required.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from reference.cluster.gang import CompositeGroup

@@ -1,7 +1,5 @@
 """Reads the Topology objects of Kueue and KAI."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from reference.cluster import (

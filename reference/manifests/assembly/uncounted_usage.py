@@ -5,8 +5,6 @@ or nodes. A pod on an unknown node reveals that, and so does the status of a Vol
 Nor does the model count the share of a GPU that a running pod of KAI holds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from reference.cluster import NOTHING, Caveat, Cluster, Queue, Resources, total

@@ -1,7 +1,5 @@
 """Collects the jobs that ask for a queue or a gang and do not get it, so that each is reported once."""
 
-from __future__ import annotations
-
 import enum
 
 from reference.manifests.core.pods import Pod

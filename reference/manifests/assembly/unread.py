@@ -4,8 +4,6 @@ An admitted Workload keeps its quota, a waiting one may get it first, a bound po
 its limits. We know only a few plain fields: its queue, node or namespace, and perhaps its pods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence, Set
 from typing import Final
 

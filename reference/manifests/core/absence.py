@@ -4,8 +4,6 @@ Hand-written manifests are the whole cluster, and a snapshot lists every object.
 any object, so there it counts as missing only if the cluster itself says so.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

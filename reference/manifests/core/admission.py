@@ -1,7 +1,5 @@
 """Applies the API server's admission plugins to a new pod: LimitRanges, RuntimeClasses, selectors, tolerations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 

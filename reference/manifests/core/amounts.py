@@ -1,7 +1,5 @@
 """Reads Kubernetes resource lists."""
 
-from __future__ import annotations
-
 import functools
 
 from reference.cluster.resources import NOTHING, Resources

@@ -3,8 +3,6 @@
 A limit that the waiting pods can reach becomes a resource of the nodes. Most limits are far away, and change nothing.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

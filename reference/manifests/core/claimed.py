@@ -1,7 +1,5 @@
 """What the claims of a pod, for volumes and for devices, add to its request and its placement rules."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final

@@ -13,8 +13,6 @@ A ``Field`` is a value of the input with its place in a file. Its ``get`` gives 
 ``need`` raises an error for one. ``error`` takes what was expected there, and ``invalid`` takes a whole message.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

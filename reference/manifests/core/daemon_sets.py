@@ -1,7 +1,5 @@
 """The pods that the manifest of a DaemonSet adds to the nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

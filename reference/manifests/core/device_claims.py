@@ -1,7 +1,5 @@
 """Turns ResourceClaims for a number of devices of a class into requests for a resource of the nodes."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

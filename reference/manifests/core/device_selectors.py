@@ -1,7 +1,5 @@
 """Evaluates the CEL selectors of DRA, with the variable ``device`` and Kubernetes' quantities and versions."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

@@ -1,7 +1,5 @@
 """The devices that DRA supplies: which ones each DeviceClass selects, and its extended resource."""
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

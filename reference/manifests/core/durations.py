@@ -1,7 +1,5 @@
 """Durations as Go writes them."""
 
-from __future__ import annotations
-
 import re
 from fractions import Fraction
 from typing import Final

@@ -4,8 +4,6 @@ No object states a scheduler's release, but its pod has an image such as ``docke
 The end of the repository's name gives the system, here Volcano, and the tag gives the release.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """The Kubernetes objects of the input, indexed by kind, name and owner."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from reference.cluster import Taint

@@ -14,8 +14,6 @@ A pod's *workload* is the job or service that creates it, if that is in the inpu
 that workload or of its gang. ``pod.troubles`` has what other objects have shown about it, such as a failing peer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Finds the PersistentVolumeClaims that a pod mounts, including those that a controller has yet to create."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

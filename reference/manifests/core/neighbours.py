@@ -13,8 +13,6 @@ A ``Field`` is a value of the input with its place in a file. Its ``get`` gives 
 ``need`` raises an error for one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

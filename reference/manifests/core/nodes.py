@@ -1,7 +1,5 @@
 """Reads Node objects."""
 
-from __future__ import annotations
-
 from reference.cluster.node import Node, Taint
 from reference.cluster.resources import PODS, Resources
 from reference.manifests.core.amounts import kubernetes_resources

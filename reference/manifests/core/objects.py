@@ -1,7 +1,5 @@
 """A Kubernetes object and its metadata."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Iterable, Iterator, Mapping

@@ -8,8 +8,6 @@ Source: "Pod Security Standards" in the Kubernetes manual.
 A snapshot lacks the fields that decide this. It has the strictest level that a pod template meets instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

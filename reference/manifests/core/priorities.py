@@ -1,7 +1,5 @@
 """Reads PriorityClasses and Kueue's WorkloadPriorityClasses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads a ResourceQuota, apart from its usage."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster import Operator, Reason, ReasonCode, Requirement, Resources

@@ -1,7 +1,5 @@
 """Finds the release and the start time of a scheduler that runs in the cluster."""
 
-from __future__ import annotations
-
 import re
 
 from reference.manifests.core.images import scheduler_image

@@ -1,7 +1,5 @@
 """The resources that the scheduler reserves for a pod, as Kubernetes' ``PodRequests`` computes them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

@@ -6,8 +6,6 @@ labels, by which other pods select it. They include ``default_spread``, a select
 the same Services and owner, from which kube-scheduler spreads it by default.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from reference.cluster import (

@@ -12,8 +12,6 @@ Two workers often differ in a label, such as their index. If no selector in the 
 interchangeable. They then have the same ``key``, and become one task group with the shape from ``common``.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Hashable, Sequence
 from dataclasses import fields, replace

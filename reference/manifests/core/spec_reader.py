@@ -5,8 +5,6 @@ other pods each have a cache, whose key is the JSON text of the fields that deci
 key would give pods that differ only in that field the same shape.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

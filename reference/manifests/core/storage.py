@@ -3,8 +3,6 @@
 The rules are those of the PersistentVolume controller, and of kube-scheduler's VolumeBinding and VolumeZone plugins.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Applies to a pod template what a controller or a webhook adds. Messages still point to the original."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -8,8 +8,6 @@ it is the best that we know, and the real time can only be later.
 All times are microseconds since 1970, and 0 means unknown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ keep its GPUs. The passes that look at nodes, workloads and gangs record such fa
 A pod's *peers* are the other pods of its workload or gang.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -4,8 +4,6 @@ kube-scheduler, Volcano and YuniKorn run the same volume plugins. None of them k
 together: a pod on a second node is bound, and then waits for the attachment.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """The Helm charts of the schedulers, and the values that matter to scheduling."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -10,8 +10,6 @@ In order of precedence, the configuration comes from:
 A repository may have values for several clusters. If they differ, we do not guess which is meant.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The releases of a scheduler's chart that Flux or Argo CD installs, each with the sources of its values."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Finds what a release refers to among the files of an input. Only an exact reference is followed."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

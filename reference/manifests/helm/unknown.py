@@ -1,7 +1,5 @@
 """The doubts about a cluster whose scheduler has a configuration that the input only points to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ A PodGroup needs ``minMember`` pods. With ``subGroups``, each leaf needs its ``m
 the label ``kai.scheduler/subgroup-name``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -9,8 +9,6 @@ The rules follow the release that runs. If the input does not show it, they are 
     from 0.16   The parallelism of each Job, or the annotation of that Job
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ A queue has a ``limit``, a ``quota`` that it may reclaim, and an ``overQuotaWeig
 memory (MB) and gpu (devices). -1 is unlimited, and a limit that is not set is 0.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from typing import Final

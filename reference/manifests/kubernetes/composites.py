@@ -8,8 +8,6 @@ A `Part` is a number of pods with equal requests and rules, and becomes a task g
 ``near`` the topology domain that a group's pods must share. Groups are known by ``namespace/name``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import Final
 

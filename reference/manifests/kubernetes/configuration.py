@@ -1,7 +1,5 @@
 """Reads a KubeSchedulerConfiguration, given as a file or inside a ConfigMap."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ A namespace may use up to ``max``, and all together up to the sum of their ``min
 ``min`` is 0. So is one that is missing from ``max``, unless it is an extended resource.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 

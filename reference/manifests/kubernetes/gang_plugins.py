@@ -1,7 +1,5 @@
 """Finds the gangs whose pods go to a profile of kube-scheduler that lacks their plugin."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

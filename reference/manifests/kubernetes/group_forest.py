@@ -12,8 +12,6 @@ A ``Workload`` is the object of scheduling.k8s.io that holds templates for group
 themselves, which have no objects. Those are known by ``namespace/workload/name``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

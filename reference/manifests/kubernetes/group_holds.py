@@ -4,8 +4,6 @@ Only pods that wait or are bound, which we call *active*, count towards a group'
 a parallelism of 4 and a minimum of 4 stops after its first four pods: the last two are left behind.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster import (

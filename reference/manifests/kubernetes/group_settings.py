@@ -6,8 +6,6 @@
 A `Part` is a number of identical pods of a gang, and has the name of their task group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 

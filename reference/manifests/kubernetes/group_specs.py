@@ -4,8 +4,6 @@ A group may leave its policy and its priority to a template in a Workload. With 
 templateName: workers}`` and no ``schedulingPolicy``, its minimum is the ``minCount`` of that template.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final

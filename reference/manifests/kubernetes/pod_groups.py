@@ -12,8 +12,6 @@ Gangs go to the ``builder``, with their pods sorted into *parts* of equal reques
 no scheduler considers a gang's waiting pods. Groups are known by ``namespace/name``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 

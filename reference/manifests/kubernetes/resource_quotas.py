@@ -1,7 +1,5 @@
 """Applies ResourceQuotas. The API server checks them when a pod is created, so they never stop a pod that exists."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -9,8 +9,6 @@
 A pod is *live* if it comes from an API server. A *template* stands for pods that have yet to be created.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Whether Kueue considers a Workload at all: the stop policies of its queues, and the namespace selector."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Reads ``status.admission`` of a Workload."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from reference.cluster import Resources

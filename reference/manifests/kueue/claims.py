@@ -1,7 +1,5 @@
 """What Kueue makes of claims. It does not look at volumes, and charges quota for the devices of mapped classes."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 

@@ -12,8 +12,6 @@ template for several replicas. The ``builder`` collects the gangs. In a live clu
 that cannot be read, and lets the others be read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -6,8 +6,6 @@ worker group and for its submitter. Other labels and annotations give the priori
 that stands where Kueue does not look for it is reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Decides which jobs and pods Kueue queues, as its webhooks and its job reconciler do."""
 
-from __future__ import annotations
-
 import enum
 from typing import Final
 

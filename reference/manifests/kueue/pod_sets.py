@@ -1,7 +1,5 @@
 """Turns the pod sets of a Kueue Workload into task groups, with their flavors and topology."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 

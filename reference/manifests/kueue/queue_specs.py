@@ -1,7 +1,5 @@
 """Reads the specs of ResourceFlavors, ClusterQueues and Cohorts, in the versions v1beta1 and v1beta2."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from reference.cluster import Resources

@@ -4,8 +4,6 @@ A ClusterQueue is a leaf below its Cohort. ``QueueSpec`` has the exact quota of 
 sums, for reports and for policies without flavors: what a queue does not lend is reserved for it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -1,7 +1,5 @@
 """When the succeeded pods of a Workload stop counting against its quota."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Kueue reserves a fixed quota for a job until it ends. So it refuses one that may
 a RayJob that leaves ``shutdownAfterJobFinishes`` at its default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Set
 from dataclasses import replace
 from typing import Final

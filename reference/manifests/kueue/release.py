@@ -1,7 +1,5 @@
 """The release of Kueue that runs, and the feature gates that are on in it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

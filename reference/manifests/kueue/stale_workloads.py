@@ -6,8 +6,6 @@ a snapshot show such cases. One that is certain becomes a hold, which is the rea
 may still resolve itself becomes a caveat.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

@@ -5,8 +5,6 @@ asks for 8 workers with ``minCount: 4`` and was admitted with 6 is a gang of 6 n
 eviction. The pods of its job, if they are in the input too, are sorted into those pod sets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final

@@ -4,8 +4,6 @@ Kueue writes a flavor into the pod templates of a job. Before 0.17.7 and 0.18.3,
 template. The model gives every pod set its flavor, so the start of such a job is in doubt if the submitter needs that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -7,8 +7,6 @@ why it cannot start, a preemption does not fail it, and only admitted jobs use u
 that job, and its ``hold`` is the reason why it cannot be scheduled yet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

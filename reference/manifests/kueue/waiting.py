@@ -1,7 +1,5 @@
 """Reads what a Workload waits for besides quota: gates, admission checks, a backoff, and its pods."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

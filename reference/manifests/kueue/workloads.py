@@ -5,8 +5,6 @@ reads those of the input, and ``implied_workloads`` derives those that Kueue has
 builder, and then ``record`` the Workload here, under the name that the builder has given to that gang.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

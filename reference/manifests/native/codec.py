@@ -4,8 +4,6 @@ A new dataclass field needs no change here. ``_SPECIAL`` lists the fields that c
 own way. ``msgspec.convert`` would accept a misspelled key of a dataclass, so reading goes through ``Field``.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator

@@ -1,7 +1,5 @@
 """Gangs that people type often have no ``submitted``, and the bundled policies then take them by name."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 

@@ -16,8 +16,6 @@ Amounts are integers: thousandths of a core or GPU, bytes, or counts. Fields wit
 are errors. The ``effects`` of a caveat are a list of the names of ``Effect``, in lower case.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final, cast

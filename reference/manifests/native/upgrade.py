@@ -4,8 +4,6 @@ Those releases stored some facts only in a subject or a sentence. This is the on
 and phrases record what was written then, so they must not follow a change of today's wording.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Writes a ``Cluster`` in the native format."""
 
-from __future__ import annotations
-
 from dataclasses import MISSING, fields, is_dataclass
 from typing import Any
 

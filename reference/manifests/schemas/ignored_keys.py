@@ -7,8 +7,6 @@ answer depends on where the key comes from:
 - In a dump of a live cluster, the scheduler already runs without it. The answer stands, and lists the assumption.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 

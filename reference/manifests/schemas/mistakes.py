@@ -9,8 +9,6 @@ only a hint in the message:
 A missing key is no mistake here, so that a shortened manifest can be read. Messages never quote a value.
 """
 
-from __future__ import annotations
-
 import difflib
 import functools
 import itertools

@@ -12,8 +12,6 @@ A dump has very many running pods, so ``slips`` checks those, storage and device
 such as a finished job, it checks only the metadata.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

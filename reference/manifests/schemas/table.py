@@ -11,8 +11,6 @@ whose schemas it was taken from, all under the Apache License 2.0. A struct list
     a struct's name
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Read volcano-scheduler.conf: actions, tiers of plugins, and their flags and arguments."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from decimal import Decimal
 from typing import Final

@@ -4,8 +4,6 @@ Only a snapshot shows that a PodGroup is gone. In any other input, such pods kee
 and it is unknown whether a gang has to wait for that quota.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 

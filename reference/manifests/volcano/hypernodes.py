@@ -4,8 +4,6 @@ The label of tier n names the node's highest HyperNode of tier n or lower. So "o
 "one value of that label".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Sort pods into PodGroups: those in the input, and those that controllers will create for workloads."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final

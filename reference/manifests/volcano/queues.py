@@ -1,7 +1,5 @@
 """Read Volcano's Queues into a tree with the limits that the configured plugins enforce."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from typing import Final

@@ -5,8 +5,6 @@ Its parser ignores unknown keys, and each plugin or action looks up only the arg
 no schema, and are listed here from pkg/scheduler/plugins and pkg/scheduler/actions of releases 1.9 to 1.15.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.manifests.core.index import Index

@@ -1,7 +1,5 @@
 """AppWrapper: several components that are admitted together."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -5,8 +5,6 @@ of a StatefulSet belong together, and by default are created one after the other
 PersistentVolumeClaim from every entry of ``volumeClaimTemplates``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The results of workload adapters, from which queue systems build gangs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property

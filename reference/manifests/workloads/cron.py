@@ -1,7 +1,5 @@
 """Kinds that create a workload on a schedule."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Job of batch/v1."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

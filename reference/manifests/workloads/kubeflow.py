@@ -1,7 +1,5 @@
 """Kubeflow's PyTorchJob, TFJob, XGBoostJob, PaddleJob, JAXJob, MXJob and MPIJob."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

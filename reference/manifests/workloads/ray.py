@@ -1,7 +1,5 @@
 """KubeRay's RayCluster, RayJob and RayService, with the containers that the operator adds."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """SparkApplication: the driver and executor pods that Spark and its operator derive from it."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator

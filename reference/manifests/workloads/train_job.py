@@ -1,7 +1,5 @@
 """Kubeflow Trainer's TrainJob: the JobSet of its runtime, with the job's overrides."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

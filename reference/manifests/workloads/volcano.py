@@ -1,7 +1,5 @@
 """Volcano's Job, with the defaults of its admission webhook."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final

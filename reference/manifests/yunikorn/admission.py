@@ -3,8 +3,6 @@
 Source: apache/yunikorn-k8shim at 23b6b47f, pkg/admission/admission_controller.go (shouldProcessNamespace).
 """
 
-from __future__ import annotations
-
 import re
 
 from reference.manifests.core.index import Index

@@ -5,8 +5,6 @@ stock rules, an application in the namespace ``ml`` that asks for ``root.gpu`` l
 manifest does not show who will submit it, so a queue that depends on the user is a stated assumption.
 """
 
-from __future__ import annotations
-
 from reference.cluster import (
     NOBODY,
     Application,

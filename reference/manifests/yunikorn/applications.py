@@ -10,8 +10,6 @@ A *placeholder* is a pod that YuniKorn creates to hold room for a gang. A pod is
 *template* stands for pods that do not exist yet. A *header* is an `Application` before its task groups are added.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final

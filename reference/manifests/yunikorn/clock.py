@@ -4,8 +4,6 @@ The model's scheduler takes the newest time in a cluster for the present. A job 
 placeholder time out, and every preemption delay pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The shapes are those of the core's pkg/webservice/dao. An absent member is zero, empty or false. Amounts are integers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final

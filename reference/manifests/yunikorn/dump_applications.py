@@ -1,7 +1,5 @@
 """The applications of a REST dump: allocations are bound pods, and requests are pending ones."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Set
 from dataclasses import replace

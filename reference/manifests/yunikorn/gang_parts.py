@@ -1,7 +1,5 @@
 """Merges a task group with its placeholders and real pods into one part of a gang."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import reduce

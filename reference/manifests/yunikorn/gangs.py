@@ -9,8 +9,6 @@ The ``origin`` is the pod that defines the task groups. A `Part` is a task group
 gang's `Application` before those are added. A pod is *active* if it waits or is bound.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -3,8 +3,6 @@
 Source: apache/yunikorn-k8shim at 23b6b47f, pkg/common/utils/utils.go.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.manifests.core.pods import Pod

@@ -4,8 +4,6 @@ YuniKorn itself checks the minimum only at the start. If the task groups declare
 still wait for the fourth for ever. So the gang keeps its minimum, and shows as short of pods.
 """
 
-from __future__ import annotations
-
 from reference.cluster import (
     Caveat,
     Effect,

@@ -3,8 +3,6 @@
 Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/context.go (updateApplicationTags) and pkg/common/utils.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

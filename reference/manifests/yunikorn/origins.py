@@ -7,8 +7,6 @@ create the placeholders, the pods that hold room for the gang. A job that asks f
 A *template* stands for pods that do not exist yet. An operator may still add the annotation to those.
 """
 
-from __future__ import annotations
-
 from reference.cluster import (
     TaskGroup,
 )

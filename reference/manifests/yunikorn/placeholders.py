@@ -5,8 +5,6 @@ add a default request to it or refuse it, and its namespace may add a node selec
 annotation defines the task groups.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

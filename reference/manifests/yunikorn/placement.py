@@ -3,8 +3,6 @@
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/placement and partition.go (AddApplication, createQueue).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final

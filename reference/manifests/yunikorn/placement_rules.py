@@ -3,8 +3,6 @@
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/placement and pkg/common/security/acl.go.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from dataclasses import dataclass

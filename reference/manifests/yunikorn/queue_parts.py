@@ -3,8 +3,6 @@
 Source: apache/yunikorn-core at be3bb487, pkg/common/configs and pkg/scheduler/objects/queue.go.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import re
 from collections.abc import Mapping

@@ -4,8 +4,6 @@
 base64.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import itertools

@@ -4,8 +4,6 @@ The rules and defaults are those of the core's config.go and configvalidator.go.
 are lowercased, properties are inherited, and unknown keys are errors, because the core refuses the whole file.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field

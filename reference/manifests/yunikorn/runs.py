@@ -5,8 +5,6 @@ forgotten the application in between, only today's pods count. If it had not, th
 failed, and are never scheduled. A pod is *active* if it waits or is bound.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster import (

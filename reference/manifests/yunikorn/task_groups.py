@@ -4,8 +4,6 @@ Source: the k8shim's task group and gang parsers (cache/utils.go, gang_utils.go)
 list, decoded as Go does: member names compare without case, unknown members are ignored.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

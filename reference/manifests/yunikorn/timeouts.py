@@ -4,8 +4,6 @@ With a timeout of 60 s, a placeholder that was bound an hour ago should be gone.
 remove it, and an answer must not count on its room. The *real* pods are those that are no placeholders.
 """
 
-from __future__ import annotations
-
 from reference.errors import series
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.index import Index

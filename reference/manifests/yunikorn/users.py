@@ -4,8 +4,6 @@ Sources: the core's configvalidator.go (checkLimit, checkLimitResource, checkLim
 and the shim's GetUserFromPod.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

@@ -5,8 +5,6 @@ is a candidate placement: all are tried and rolled back, and the best is kept. A
 its children, in a fixed order and without backtracking between them.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Field names follow the API in snake case. There is one namespace, and a pod has 
 tolerations, node selectors and required node affinity come from ``reference.cluster``.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ Gangs are tried by priority, then by age. Each has cycles until it makes no more
 once. Gangs that stay pending are tried again after a change that may help them.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Loads the nodes and bound pods of a snapshot into a scheduler."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Final

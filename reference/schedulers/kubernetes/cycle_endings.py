@@ -17,8 +17,6 @@ The *leaves* of a tree are its PodGroups, and each gets a status condition that 
 are the numbered rules in specs/kubernetes/reference.md.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 Rules between pods see the whole cluster, even while only the nodes of one topology domain are tried.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -7,8 +7,6 @@ A gang that lacks pods cannot be placed, so trying it would waste a cycle. The s
 while it has one pod, enters activeQ with the second, and leaves the queue once both have a node.
 """
 
-from __future__ import annotations
-
 from reference.schedulers.kubernetes.groups import Registry
 from reference.schedulers.kubernetes.options import Edition
 from reference.schedulers.kubernetes.queue import Place, SchedulingQueue

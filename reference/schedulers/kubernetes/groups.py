@@ -3,8 +3,6 @@
 The unit of scheduling is a root: a CompositePodGroup or PodGroup without a parent, or a pod without a group.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass, field

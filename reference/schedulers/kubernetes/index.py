@@ -8,8 +8,6 @@ Default spreading divides the buckets further, by domain and by the number of pe
 other rules between pods, or for a subset of the nodes.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 

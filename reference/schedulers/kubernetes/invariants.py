@@ -3,8 +3,6 @@
 Capacity is checked only for decisions. A node can be overcommitted, because pods arrive bound and nodes shrink.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

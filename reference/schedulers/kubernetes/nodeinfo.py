@@ -1,7 +1,5 @@
 """A node and the pods on it (kube-scheduler's NodeInfo)."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from reference.cluster import Node

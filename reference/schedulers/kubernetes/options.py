@@ -1,7 +1,5 @@
 """The options of the Kubernetes reference scheduler."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace

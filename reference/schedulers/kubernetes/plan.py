@@ -4,8 +4,6 @@ A PodGroup's minCount ignores roles. A gang whose task groups have their own min
 CompositePodGroup with one PodGroup for each.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

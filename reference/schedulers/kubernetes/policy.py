@@ -1,7 +1,5 @@
 """kube-scheduler's entry in the policy registry."""
 
-from __future__ import annotations
-
 from reference.framework import Policy
 from reference.schedulers.kubernetes.batch import SUPPORTED_FEATURES, schedule
 

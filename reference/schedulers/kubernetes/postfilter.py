@@ -4,8 +4,6 @@ Both remove the pods of lower priority, find nodes, and then reprieve every unit
 Units that a disruption budget protects are reprieved first. A budget never forbids a preemption.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

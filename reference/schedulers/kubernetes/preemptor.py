@@ -5,8 +5,6 @@ which are the pods that a root of this priority could evict. Listing them is slo
 the same list each time, so the last list is kept.
 """
 
-from __future__ import annotations
-
 from reference.framework.ties import NodeChoices
 from reference.schedulers.kubernetes.groups import Group, Registry
 from reference.schedulers.kubernetes.options import Options

@@ -6,8 +6,6 @@ In v1.37.2 no event wakes a rejected group: it is tried again after each backoff
 changes, so they are skipped here. The group waits in the pool, and after an event until its next try would be due.
 """
 
-from __future__ import annotations
-
 import enum
 import heapq
 import math

@@ -5,8 +5,6 @@ Fields follow the Kubernetes API, without ``metadata`` and ``spec``: ``{"name": 
 "topologySpreadConstraints": []}``.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from reference.cluster import Node, Operator, Requirement, Resources, Taint

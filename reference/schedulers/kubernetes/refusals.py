@@ -6,8 +6,6 @@ its priority may not. A group's ``least`` is its ``minCount`` or ``minGroupCount
 One rule is ours: a pod without a group is queued under its own name, so it may not share that name with a group.
 """
 
-from __future__ import annotations
-
 from reference.schedulers.kubernetes.api import CompositePodGroup, Pod, PodGroup
 from reference.schedulers.kubernetes.groups import Registry
 

@@ -24,8 +24,6 @@ deletes their victims, and waits up to ``seconds`` (60) for backoffs.
 The invariants (``invariants.py``) are checked after every event and cycle.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from reference.errors import InputError

@@ -25,8 +25,6 @@ they differ.
 Labels such as (K4) are the numbered rules in specs/kubernetes/reference.md.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster import Node

@@ -1,7 +1,5 @@
 """Applies the resource score plugins to the resources that a profile names."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from typing import Final

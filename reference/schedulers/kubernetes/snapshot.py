@@ -4,8 +4,6 @@ As in kube-scheduler, events update the cache at once, and a cycle starts by cop
 A cycle records its trial placements in a journal, so that it can roll them back.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Iterable, Mapping

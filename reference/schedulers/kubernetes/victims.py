@@ -1,7 +1,5 @@
 """The pods that a preemptor may evict, their order of importance, and the cluster without them."""
 
-from __future__ import annotations
-
 import itertools
 import operator
 from collections import Counter

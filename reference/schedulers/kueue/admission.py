@@ -19,8 +19,6 @@ and a `WorkloadState` is what a run has made of it, with that record as its ``sp
 that it holds, and is empty while it waits.
 """
 
-from __future__ import annotations
-
 import bisect
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

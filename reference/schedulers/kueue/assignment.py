@@ -1,7 +1,5 @@
 """Nominate a Workload: choose its flavors, its size and, if it does not fit yet, its victims."""
 
-from __future__ import annotations
-
 import bisect
 import enum
 import functools

@@ -1,7 +1,5 @@
 """Kueue's queues over many runs of ``Admission``. They stay sorted, and a run passes over what cannot get quota."""
 
-from __future__ import annotations
-
 import bisect
 import operator
 from collections import Counter, defaultdict

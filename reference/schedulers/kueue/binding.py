@@ -1,7 +1,5 @@
 """Hands the pods of admitted Workloads to kube-scheduler, which binds them one by one."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace

@@ -12,8 +12,6 @@ step 2. The second head fails in the next cycle. A BestEffortFIFO queue then *se
 behind it get a turn. In a StrictFIFO queue it stays in front.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterator, Mapping

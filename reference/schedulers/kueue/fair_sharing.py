@@ -1,7 +1,5 @@
 """Dominant resource shares, which order the queues of a cohort when fair sharing is on."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from fractions import Fraction

@@ -7,8 +7,6 @@ cohort that is back in an earlier state will repeat all that it has done since. 
 evictions in between, as victims or as preemptors, are the members of that *loop*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
 

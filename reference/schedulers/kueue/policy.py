@@ -1,7 +1,5 @@
 """Predicts what Kueue and kube-scheduler do with a snapshot."""
 
-from __future__ import annotations
-
 import bisect
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Choose the Workloads that a pending Workload evicts."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass

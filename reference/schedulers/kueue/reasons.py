@@ -1,7 +1,5 @@
 """Explains why a Workload has no quota at the end of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster import Reason, ReasonCode

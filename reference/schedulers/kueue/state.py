@@ -1,7 +1,5 @@
 """The quota and topology domains that each Workload holds."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Iterator
 from contextlib import contextmanager

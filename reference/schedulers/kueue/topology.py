@@ -1,7 +1,5 @@
 """Topology-aware scheduling: on a flavor with a Topology, Kueue chooses the domains before it admits a Workload."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

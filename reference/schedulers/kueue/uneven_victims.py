@@ -9,8 +9,6 @@ With only the small one left, the queue no longer borrows, so the preemptor may 
 *uneven*.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -5,8 +5,6 @@ a queue with a quota of 2 runs Workloads of 1 and 3, and a preemptor needs both 
 the queue no longer borrows, so the preemptor is set aside. Both victims return, and it all begins again.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

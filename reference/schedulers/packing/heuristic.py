@@ -14,8 +14,6 @@ with ties going to the earlier node:
 Shares are rounded down to millionths. They only order nodes, and exact amounts decide whether a pod fits.
 """
 
-from __future__ import annotations
-
 import bisect
 import enum
 import heapq

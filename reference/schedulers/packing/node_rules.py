@@ -7,8 +7,6 @@ of 4 goes to the first under best fit, and to the second under the dot product.
 Scores are whole millionths. They leave out row 0, because not all nodes limit pods.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ it returns. Where GPUs are shared, a sum is not enough, so those nodes also have
 Amounts fit in 64 bits, and are only compared, or subtracted where they fit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Self

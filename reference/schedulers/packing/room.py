@@ -22,8 +22,6 @@ A simulation asks for a placement millions of times, so most answers are cached,
 node is read.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Sequence
 

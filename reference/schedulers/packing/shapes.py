@@ -7,8 +7,6 @@ A shape has an `Ask` for each task group, which is a set of equal pods. It names
 nodes (node_table.py), so each method takes that table's function ``row_of`` from a resource to its row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from reference.cluster import (

@@ -1,8 +1,6 @@
 """Ray's resource amounts as text. Memory is counted in bytes, and shown in binary units as `ray status` does."""
 
 # float: shown only
-from __future__ import annotations
-
 from typing import Final
 
 from reference.schedulers.ray.holdings import plain_name

@@ -7,8 +7,6 @@ ten-thousandths. They agree on integers, halves and quarters. Only parsing and s
 
 # float: Ray's autoscaler decides with doubles; EXACT uses floats only in scores
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Final

@@ -5,8 +5,6 @@ it has shares of GPUs. STRICT_SPREAD is a synthetic resource of which every node
 costs 1.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set

@@ -3,8 +3,6 @@
 The caller passes the time to ``loop``. Ray runs it every five seconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Protocol

@@ -9,8 +9,6 @@ the same result faster:
 Each group of identical nodes is therefore ranked in a heap, and retried only when a request that it took runs short.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace

@@ -15,8 +15,6 @@ A file is *named* if the user gave its own path, and not only its directory. A n
 skipped. A *caveat* is an assumption that could change the answer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

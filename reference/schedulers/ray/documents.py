@@ -15,8 +15,6 @@ Ray's central store, is one form of request, which ``is_snapshot`` recognises.
 A ``Field`` is a part of a document that knows its file and line. ``amounts`` parses quantities of resources.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

@@ -4,8 +4,6 @@ Tasks, actors and placement groups start whole. Only a group that has lost a nod
 and launches take seconds, so work ends and timeouts pass only while neither is possible.
 """
 
-from __future__ import annotations
-
 import enum
 import itertools
 from collections import Counter, defaultdict

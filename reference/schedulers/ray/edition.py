@@ -1,7 +1,5 @@
 """The supported Ray releases and their differences."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from reference.schedulers.ray.request import InstanceStatus

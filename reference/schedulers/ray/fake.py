@@ -3,8 +3,6 @@
 Requests are only recorded. The caller may apply them late, out of order or never.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -7,8 +7,6 @@ gives ``request``. A *snapshot*, the output of ``gangproof snapshot --ray``, has
 A ``Field`` is a part of a document that still knows its file and line, for error messages.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from gangproof.runtime.diagnostic import Diagnostic

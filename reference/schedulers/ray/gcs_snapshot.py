@@ -4,8 +4,6 @@ Field names may be in snake or camel case. Default values are absent, and 64-bit
 progress are only in the AutoscalingState, which the reply to GetClusterStatus has beside it.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Callable, Collection, Iterator

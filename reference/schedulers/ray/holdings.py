@@ -1,7 +1,5 @@
 """Who holds the resources of each node, in ten-thousandths as Ray's core counts them."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ There is no table of instance types here. Ray fills them in on AWS, where a runn
 it fills in only the head resource of a TPU slice, so its autoscaler may not count on what a running node has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Final

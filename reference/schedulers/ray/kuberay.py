@@ -10,8 +10,6 @@ the API server returns them.
 
 # float: Ray's timeouts are doubles, and decide no capacity
 
-from __future__ import annotations
-
 import math
 import re
 from dataclasses import replace

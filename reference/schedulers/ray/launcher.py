@@ -9,8 +9,6 @@ The local provider's YAML lists machines and no resources, and some users have n
 
 # float: Ray's timeouts are doubles, and decide no capacity
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster import Caveat

@@ -2,8 +2,6 @@
 
 # float: idle timeouts are seconds, and decide no capacity
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ Nodes are immutable, so a gang that does not fit is rolled back by discarding it
 
 # float: scores only order nodes; they are summed by resource name, while Ray uses its map order
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, IntEnum

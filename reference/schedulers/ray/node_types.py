@@ -7,8 +7,6 @@ cluster starts with unless a request lists its instances.
 
 # float: Ray's timeouts are doubles, and decide no capacity
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Tracks across decisions how long pending nodes have been unneeded, because nothing reports their idle time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

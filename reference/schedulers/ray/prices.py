@@ -1,7 +1,5 @@
 """The prices of node types. Ray has none, so they come from the key ``prices`` of a JSON file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from decimal import Decimal
 from typing import Final

@@ -3,8 +3,6 @@
 The autoscaler only chooses nodes. The raylets place the work, and they count differently: exactly, and GPU by GPU.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -21,8 +21,6 @@ list of ``in`` or ``not_in`` conditions that must all hold. Of several selectors
 
 # float: Ray's timeouts and availabilities are doubles, and decide no capacity
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from decimal import Decimal

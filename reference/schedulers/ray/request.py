@@ -1,7 +1,5 @@
 """The input of one decision: node types, instances and demand."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum

@@ -13,8 +13,6 @@ loop. For a decision, absent keys must be empty. For a loop they are ignored, bu
 
 # float: scores, which Ray compares as doubles, and expected numbers
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from decimal import Decimal

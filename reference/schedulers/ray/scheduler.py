@@ -10,8 +10,6 @@ Steps 2 to 4 fill existing nodes, best first, and then new ones. A node that is 
 and counts for every maximum.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -16,8 +16,6 @@ In ``cluster`` only ``node_types`` is required. The operations are the ``op_`` m
 
 # float: seconds, and the upscaling speed; none decides capacity
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from dataclasses import fields, replace
 from decimal import Decimal

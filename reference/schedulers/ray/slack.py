@@ -6,8 +6,6 @@ ten-thousandth in which Ray counts, so no other request fits because of it.
 
 # float: the amounts of Ray's autoscaler
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Final

@@ -4,8 +4,6 @@ Beside the GCS state they add the names of groups and the work that may stay. Be
 merged groups. Without either, the nodes and the demand come from them.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping

@@ -6,8 +6,6 @@ snapshot, and each assumption that fills a gap is a warning.
 A cluster that was started by hand prints the layout of autoscaler v1, which has no "Idle:" and no "Activity:".
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping

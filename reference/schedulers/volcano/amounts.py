@@ -1,7 +1,5 @@
 """Mutable resource amounts, in the units of ``reference.cluster``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from fractions import Fraction
 

@@ -4,8 +4,6 @@ The inputs (``TaskSpec``, ``JobSpec``, ``Queue``, ``HyperNode``) are frozen. ``T
 mutable state (upstream: TaskInfo and JobInfo in pkg/scheduler/api).
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 from collections import Counter

@@ -4,8 +4,6 @@ Equal jobs are tried in the order of their arrival. Enqueueing only takes room, 
 are refused too. Until its turn comes, such a job affects a session only through the demand of its queue.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable, Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """Predict Volcano on a snapshot: run sessions until one changes nothing."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import replace

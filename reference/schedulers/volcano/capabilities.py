@@ -1,7 +1,5 @@
 """The limit that Volcano's plugins enforce on each queue: its capability, less the guarantees of the others."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -15,8 +15,6 @@ A *releasing* task has been evicted, but holds its room until it has ended. A ta
 yet. It is *pipelined*: the room is kept for it, but only until the end of this session.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.schedulers.volcano.api import Job, Task, TaskStatus

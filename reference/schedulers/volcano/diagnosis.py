@@ -1,7 +1,5 @@
 """Explain why a job is still pending when the sessions change nothing more."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Hashable, Mapping

@@ -1,7 +1,5 @@
 """The scheduler's events and the records that it returns for them."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Each domain becomes a HyperNode, and finer domains get lower tiers. HyperNodes f
 domains cut across those of another gets no tier, and a job that requires it is reported as unsupported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final

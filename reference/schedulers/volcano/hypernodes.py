@@ -1,7 +1,5 @@
 """HyperNodes: the tree of network domains, and the nodes in each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

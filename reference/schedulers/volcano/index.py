@@ -5,8 +5,6 @@ rescores only the nodes that changed since the last task of that shape. Predicat
 constraints, and ranks are cached by the node's amounts.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Callable, Collection, Iterable, Sequence

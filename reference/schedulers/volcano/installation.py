@@ -4,8 +4,6 @@ A cluster read from Volcano's objects has its own settings. Any other cluster ge
 queues, so that policies can be compared on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

@@ -8,8 +8,6 @@ node that scores 10 wins over one that scores 90 but must first lose a task.
 index, without looking at every node. *Batch* scores, such as that for spreading, depend on the other nodes too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 
 from reference.cluster import PODS

@@ -11,8 +11,6 @@ A *task* is a pod of a job, and a `NodeInfo` is a node with its tasks and its fr
 domain, such as a rack. HyperNodes form a tree, in which a lower *tier* is further down.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Set
 from dataclasses import replace
 

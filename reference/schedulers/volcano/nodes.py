@@ -1,7 +1,5 @@
 """A node in the scheduler: idle, releasing and pipelined resources (upstream: NodeInfo)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The scheduler's configuration: actions, tiers of plugins, editions (upstream: volcano-scheduler.conf)."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields

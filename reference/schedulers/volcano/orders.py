@@ -5,8 +5,6 @@ one part for each plugin gives the same order. With the plugins priority and drf
 priority, then its dominant share, and then what ``Ties`` adds to separate equal jobs. The smallest key goes first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from reference.schedulers.volcano.api import Job, Queue, Task

@@ -1,7 +1,5 @@
 """Volcano's entry in the policy registry."""
 
-from __future__ import annotations
-
 from reference.framework import Policy
 from reference.schedulers.volcano.batch import SUPPORTED_FEATURES, knows, schedule
 from reference.schedulers.volcano.gangs import has_optional_slices

@@ -12,8 +12,6 @@ If only job b differs in the next snapshot, for example, the caller does this:
 The scheduler is then in the same state as a new one to which a, b and c were added in that order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable
 
 from reference.schedulers.volcano.api import ROOT, Job, Queue

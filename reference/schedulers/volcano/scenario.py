@@ -19,8 +19,6 @@ that upstream refuses has ``"refused": true``.
 within one of these HyperNodes), and the allocations ``allocated`` (by job), ``queues`` and ``namespaces`` (by queue).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Mapping
 from typing import Final

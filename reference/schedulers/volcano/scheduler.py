@@ -15,8 +15,6 @@ Each event returns a `Record` of its name, its subject and what it did. An impos
 twice, changes nothing. Its record then also has the reason, which the real Volcano only logs.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 

@@ -16,8 +16,6 @@ The real Volcano gives each session a copy of the cluster. Here a session change
 and ``close`` undoes what is still tentative.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, TaskStatus

@@ -1,7 +1,5 @@
 """Load a cluster into the scheduler's cache: every gang becomes a job, with its pods in their present state."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -6,8 +6,6 @@ configuration has not switched it off there. With the tiers ``[priority, gang], 
 ``at(Point.JOB_ORDER)`` has all three, and ``at(Point.JOB_READY)`` only gang.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 

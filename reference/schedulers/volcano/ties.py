@@ -1,7 +1,5 @@
 """Tie-breaking for objects that all plugins rank equally."""
 
-from __future__ import annotations
-
 import itertools
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """What jobs hold, request and reserve, summed by queue. The sums last across sessions, in which few jobs change."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

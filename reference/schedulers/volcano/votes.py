@@ -5,8 +5,6 @@ decides. Victims are those on which a tier's plugins agree: if priority offers t
 tier offers b and c, only b may be evicted, and later tiers are not asked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 from reference.schedulers.volcano.api import Job, Queue, Task

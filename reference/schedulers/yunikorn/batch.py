@@ -6,8 +6,6 @@ left to decide, and then lets the oldest placeholder timer expire, which frees r
 No pod finishes, so ``strict`` is off by default. With it, a gang that can never start blocks its leaf forever.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ Removing a node is reported as a release of each placeholder on it, and the end 
 is forgotten with all its asks and pods, in any state.
 """
 
-from __future__ import annotations
-
 from reference.cluster import Application, Cluster, Node, RunningPod
 from reference.cluster.cards import occupied_by
 from reference.schedulers.yunikorn.core import Core

@@ -14,8 +14,6 @@ docs/reference/designs.md. Where the document is contradictory or silent:
 The document leaves out preemption, priorities, user limits, node reservations, node removal and the Soft style.
 """
 
-from __future__ import annotations
-
 import bisect
 
 from reference.cluster import ALONE, ANYWHERE, Constraints, InterPodConstraints, Resources

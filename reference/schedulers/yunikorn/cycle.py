@@ -8,8 +8,6 @@ the gate never stops (Y9), and then placeholders by its sort policy:
 - fair: smallest share first, placeholders included. Any number may reserve at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from reference.cluster import SortPolicy

@@ -4,8 +4,6 @@
 before any real pod (Y12), and confirms the release of asks before that of allocations (Y25).
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Invariants of the core's state. Totals are recomputed from the pods and compared with the tracked ones."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -7,8 +7,6 @@ the score is a weighted mean in floats, rounded as upstream rounds it, and other
 Many pods may come and go between two searches, so a node that changes is only marked, and sorted in again later.
 """
 
-from __future__ import annotations
-
 import bisect
 from fractions import Fraction
 

@@ -4,8 +4,6 @@ An answer may be that 2 nodes are cordoned, and 6 have not enough GPUs. Many wai
 each request is kept until a node changes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

@@ -8,8 +8,6 @@ Each node has a number, its place in the lists here. Which nodes admit a pod cha
 cordoned, so those answers are cached. nodes.py changes the table, and searches it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

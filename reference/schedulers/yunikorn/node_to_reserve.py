@@ -8,8 +8,6 @@ Scoring every node for each waiting pod would be slow. Each size of pod therefor
 changes gets a new version and a new entry, and its old entries are dropped when they come to the top.
 """
 
-from __future__ import annotations
-
 import functools
 import heapq
 from typing import Final

@@ -11,8 +11,6 @@ node that matches them and is not cordoned *admits* the pod. ``neighbours`` are 
 pods, such as affinity and spread, and ``ALONE`` has none. Only the first two parts make up the key ``Pod``.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Hashable, Iterable, Iterator
 

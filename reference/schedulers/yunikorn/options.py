@@ -1,7 +1,5 @@
 """The options of the reference scheduler for YuniKorn's design."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, fields

@@ -1,7 +1,5 @@
 """The core's state, and the updates that keep applications, nodes and queues consistent."""
 
-from __future__ import annotations
-
 import bisect
 from collections import Counter
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The original design's entry in the policy registry."""
 
-from __future__ import annotations
-
 from reference.framework import Policy
 from reference.schedulers.yunikorn import batch
 

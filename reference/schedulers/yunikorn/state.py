@@ -1,7 +1,5 @@
 """An application in the core: asks, allocations and state (design document: "Application completion")."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass, field

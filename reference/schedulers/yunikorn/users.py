@@ -8,8 +8,6 @@ Upstream forgets an application's group with its last real pod, so its placehold
 is kept while the application holds anything.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 

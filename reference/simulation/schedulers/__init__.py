@@ -1,7 +1,5 @@
 """Creates the simulation adapter of a registered policy."""
 
-from __future__ import annotations
-
 import pkgutil
 from collections.abc import Callable, Mapping
 from typing import Final

@@ -4,8 +4,6 @@ Under EASY, the first gang that cannot start gets a reservation at the earliest 
 start if it ends by then, or if the first still finds its nodes and its quota beside it.
 """
 
-from __future__ import annotations
-
 import enum
 import heapq
 from array import array

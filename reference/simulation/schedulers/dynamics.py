@@ -1,7 +1,5 @@
 """Simulates the transition model: the clock chooses one order of its events. Any policy can be run this way."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace

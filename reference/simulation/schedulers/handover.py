@@ -1,7 +1,5 @@
 """Runs a quick adapter until it meets something that only the transition model has, and the model from then on."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Sequence
 from typing import Any

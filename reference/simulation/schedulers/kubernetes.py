@@ -5,8 +5,6 @@ are created one by one, and hold quota while they wait. Preempted pods leave at 
 freed room only when its backoff ends. Its tries are skipped while nothing changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 

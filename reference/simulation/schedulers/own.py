@@ -1,7 +1,5 @@
 """Accounts for the cluster's own running pods, which stay for the whole simulation."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster import Cluster, Node, QueueTree, Resources, RunningPod

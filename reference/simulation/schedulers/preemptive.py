@@ -5,8 +5,6 @@ service sorts gangs into levels, as Tiresias does (NSDI 2019), because gangs of 
 end. Within a level, the earlier arrival comes first.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

@@ -3,8 +3,6 @@
 A job waits without a timeout. Its controller deletes it when it has finished, and recreates it when it has failed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Maintains Volcano's HyperNodes during a simulation."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster

@@ -5,8 +5,6 @@ after ``release_ms``. The placeholder timer starts with the first placeholder, a
 ``waiting_ms``.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

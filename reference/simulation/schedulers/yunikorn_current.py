@@ -1,7 +1,5 @@
 """The simulation adapter for YuniKorn's current core, with its timers, Soft gangs, node reservations and preemption."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
 

@@ -6,8 +6,6 @@ reads the row ``workers=2, n=4, run=30`` as a gang of two pods with 4 GPUs each,
 formats have fixed layouts. ``tables`` finds that of any other table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Fits the jobs of a trace to the nodes: gives the nodes cards, and warns of jobs that no node can ever take."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple

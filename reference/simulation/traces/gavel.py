@@ -4,8 +4,6 @@ A job is a gang of ``scale_factor`` workers with one GPU each. Its duration is i
 throughput, which comes from a table or is ``steps_per_second`` for all jobs.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Generates a workload from the gangs of a cluster, with random arrivals and durations."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster

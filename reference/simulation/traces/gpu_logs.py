@@ -3,8 +3,6 @@
 Each reader takes the keys of the columns that are ``harmless`` besides those of its format.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Set
 from typing import Final
 

@@ -4,8 +4,6 @@ Case does not matter. A name that no node has exactly means the models that have
 ``NVIDIA-H100-PCIe``, but ``A10`` does not select ``A100``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace

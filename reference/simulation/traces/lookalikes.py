@@ -4,8 +4,6 @@ A guess helps to find the header and a row of totals, and suggests an option in 
 column is read or harmless.
 """
 
-from __future__ import annotations
-
 import difflib
 import re
 from collections.abc import Collection, Sequence

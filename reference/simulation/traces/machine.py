@@ -1,7 +1,5 @@
 """The cluster for a trace that comes without one: groups of equal nodes, and one queue without limits."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterable, Mapping, Sequence

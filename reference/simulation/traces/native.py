@@ -8,8 +8,6 @@
 Applications and nodes use the native cluster format.
 """
 
-from __future__ import annotations
-
 from reference.manifests.native.read import MARK, read_application, read_node
 from reference.manifests.quantity import INT64_MAX
 from reference.parsing.document import Field, only_keys

@@ -1,7 +1,5 @@
 """Finds the queue of each job of a trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import cycle

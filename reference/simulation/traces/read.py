@@ -1,7 +1,5 @@
 """Reads a trace file, detecting the format from its content."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Set
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """What the readers of traces share. Real logs have rows that cannot be jobs, which are counted and left out."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Splits the output of ``sacct --parsable2`` into rows. Its free text may hold unquoted bars and line breaks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final

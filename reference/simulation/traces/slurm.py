@@ -1,7 +1,5 @@
 """The layout of Slurm's accounting, as ``sacct --parsable2`` prints it. A job has a pod for each of its nodes."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections import Counter

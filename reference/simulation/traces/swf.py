@@ -1,7 +1,5 @@
 """Reads the Standard Workload Format of the Parallel Workloads Archive. Each processor is a pod of one CPU."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Iterator

@@ -9,8 +9,6 @@ A field comes from the column that the user has mapped to it, or else from the c
 harmless, and ``tp`` puts the answer in doubt. A column may also be named after a resource, and is then in base units.
 """
 
-from __future__ import annotations
-
 import csv
 import re
 from collections.abc import Collection, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Reads a table of throughputs: the steps per second of a job that runs alone, by GPU type, job type and size."""
 
-from __future__ import annotations
-
 import re
 from fractions import Fraction
 from typing import Final

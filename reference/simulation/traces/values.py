@@ -1,7 +1,5 @@
 """Reads the cells of a trace: numbers, lengths of time and dates."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from datetime import UTC, datetime, timedelta

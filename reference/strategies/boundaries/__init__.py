@@ -8,8 +8,6 @@ only a few kinds of rules, as in swarm testing (Groce et al. 2012), and few dime
     def test_my_scheduler(cluster): ...
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from hypothesis import strategies as st

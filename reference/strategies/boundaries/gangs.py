@@ -1,7 +1,5 @@
 """Draws the waiting gangs and the bound pods."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

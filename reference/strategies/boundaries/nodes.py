@@ -1,7 +1,5 @@
 """Draws the nodes, the constraints that select them, and capacities that some of the gangs fill."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Draws the queue tree, and limits that some of the gangs reach."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final

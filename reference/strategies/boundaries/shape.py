@@ -1,7 +1,5 @@
 """The choices that all parts of one generated cluster share."""
 
-from __future__ import annotations
-
 import enum
 import random
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Fills the free room of a cluster with running gangs, so that a waiting one starts only by evicting some."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

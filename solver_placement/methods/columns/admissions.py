@@ -6,8 +6,6 @@ starts a dive. Cuts are rounded conservatively and CP-SAT uses integers, so the 
 """
 
 # float: prices, rounded to the safe side before they become a cut
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ target unreachable is undone, a limited number of times.
 """
 
 # float: a linear program whose solution is only rounded; every packing is checked on integers
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from itertools import islice

@@ -6,8 +6,6 @@ their bounds, so the result is valid for any budget.
 """
 
 # float: prices and multipliers; what fits is decided on integers
-from __future__ import annotations
-
 import numpy as np
 
 from solver_placement.methods.arrays import Floats, Ints

@@ -5,8 +5,6 @@ and the best prices so far (Wentges 1997). A master can cover a part of the clus
 """
 
 # float: the linear master only guides; bounds are computed, and packings checked, on integers
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace

@@ -1,8 +1,6 @@
 """Find patterns with positive reduced profit, by one knapsack for each node class."""
 
 # float: prices; what fits is decided on integers
-from __future__ import annotations
-
 import numpy as np
 
 from solver_placement.classes.devices import cut_to_fit, device_rows

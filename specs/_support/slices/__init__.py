@@ -5,8 +5,6 @@ states correspond and each full step is a step of the slice or a stutter. `specs
 one size.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Checks at one size that every step of the full machine is a step of its slice."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

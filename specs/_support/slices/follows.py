@@ -1,7 +1,5 @@
 """Proves with z3, for one size, that the slice's properties imply those of the full spec."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Projects the full machine onto its slice: each cell of the slice as an expression."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping
 from typing import Final

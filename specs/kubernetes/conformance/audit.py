@@ -1,7 +1,5 @@
 """Checks a log of any size group by group, with each PodGroup's own minCount. Node capacity is not checked."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field

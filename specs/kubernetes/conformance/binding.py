@@ -14,8 +14,6 @@ that is alone in its group, so that there is nothing to compare it with; and thr
 removes all lower-priority groups at once and the spec one at a time.
 """
 
-from __future__ import annotations
-
 import copy
 from collections import Counter
 from collections.abc import Hashable, Mapping

@@ -4,8 +4,6 @@ Its records are the bindings of groups' pods and the changes of PodGroupInitiall
 timestamp may have happened in any order.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping

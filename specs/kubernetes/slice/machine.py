@@ -3,8 +3,6 @@
 A cycle proposes nodes for a group's pods one by one, and charges each node at once. It then commits or releases all.
 """
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, after, all_, any_, implies, require, sum_
 from specs._support.bundling import bundled
 from specs._support.parameters import check_size

@@ -1,7 +1,5 @@
 """Maps the full spec's state and actions to the slice, and lists what the slice omits."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 

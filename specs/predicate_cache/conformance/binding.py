@@ -5,8 +5,6 @@ remaining one. A discarded statement popped a task for which no node remained. S
 nodes remain. The tests check the reference against the spec, and the converse too.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

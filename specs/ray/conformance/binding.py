@@ -7,8 +7,6 @@ a divergence. Launches of one type are interchangeable: if Ray gives an instance
 `exchange` swaps the rows and their launches. The caller sets the time, and which nodes have exceeded the idle timeout.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Maps a row's status changes to actions of the spec, and those to phases of the loop."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -7,8 +7,6 @@ The reference revisits a ready job while it has untried tasks, even if none fits
 the rest. It also ignores a session without pending tasks. ``preempt``, ``slow_ends`` and ``repaired`` are not bound.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -4,8 +4,6 @@ Queues deserve equal shares and may borrow the rest, as under the capacity plugi
 findings and upstream bugs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Properties and reachability checks of the volcano_reclaim spec."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The state of the volcano_reclaim spec."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from typing import Any

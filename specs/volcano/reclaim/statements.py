@@ -1,7 +1,5 @@
 """A job's turn in allocate, preempt or reclaim: its statement places tasks and evicts, and is committed or undone."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -6,8 +6,6 @@ Among equal jobs the order depends on pod age, which the spec leaves open: a tas
 order, and *must* be if it is one in all.
 """
 
-from __future__ import annotations
-
 from model.language import Expr, all_, implies, ite, sum_
 from specs.volcano.reclaim.state import Job, Node, Queue, State
 

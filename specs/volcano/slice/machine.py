@@ -3,8 +3,6 @@
 A statement places a job's tasks one by one, and charges each at once. It is committed at minAvailable, or discarded.
 """
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Sort, after, all_, any_, implies, require, sum_
 from specs._support.bundling import bundled
 from specs._support.parameters import check_size

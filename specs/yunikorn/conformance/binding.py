@@ -9,8 +9,6 @@ core ends an application with its last confirmed release, and the spec in a sepa
 until the application has asks. Cordons force a replacement onto another node; the spec omits the reason.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Actions of the core: the scheduling cycle, and the handling of the shim's confirmations."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Operand, among, any_, count_, ite, require, when
 from model.language.terms.expressions import lift
 from specs._support.reachability import require_of_parameters

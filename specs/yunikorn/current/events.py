@@ -3,8 +3,6 @@
 A parameter limits how often each happens.
 """
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Operand, among, count_, ite, require, sum_, when
 from specs.yunikorn.current.moves import (
     after_last_placeholder,

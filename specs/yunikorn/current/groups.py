@@ -1,7 +1,5 @@
 """Per-task-group variables. With one group there is no group sort, and a variable is indexed by application only."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The transition tables of the core's and the shim's state machines. No action is derived from them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

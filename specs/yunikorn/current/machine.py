@@ -4,8 +4,6 @@ README.md lists what is modelled and how it differs from the design of 2020/21. 
 document, and IDs such as YUNIKORN-1900 are upstream reports.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from model.language import Machine

@@ -1,7 +1,5 @@
 """The events of the core's application state machine, and the effects of entering and leaving states."""
 
-from __future__ import annotations
-
 from model.language import Expr, Operand, among, ite, when
 from model.language.terms.expressions import lift
 from specs.yunikorn.current.parameters import Size

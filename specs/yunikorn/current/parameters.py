@@ -1,7 +1,5 @@
 """The parameters of the current edition and their validation."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """A state of the current edition as a cluster."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

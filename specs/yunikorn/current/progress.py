@@ -1,7 +1,5 @@
 """Progress properties of the current edition, and their reachability checks."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, all_, among, any_, implies
 from specs._support.reachability import reachable_if
 from specs.yunikorn.current.state import App, Core, State

@@ -1,7 +1,5 @@
 """Safety properties and reachability checks of the current edition."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, after, all_, among, any_, count_, implies, ite, sum_
 from specs._support.reachability import reachable_if
 from specs.yunikorn.current.groups import Group

@@ -1,7 +1,5 @@
 """Recovery after a restart of the scheduler, from the surviving pods."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from model.language import Expr, Machine, all_, among, any_, count_, ite, require, sum_

@@ -1,7 +1,5 @@
 """Actions of the shim: it submits applications and pods, and handles the core's messages."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Operand, all_, among, any_, count_, implies, ite, require, when
 from specs._support.reachability import require_of_parameters
 from specs.yunikorn.current.moves import by_run, move

@@ -1,7 +1,5 @@
 """The state of the current edition: the core, the shim, and the messages in flight."""
 
-from __future__ import annotations
-
 import enum
 from typing import Any
 

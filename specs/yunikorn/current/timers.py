@@ -1,7 +1,5 @@
 """Timers of the core: the placeholder timeout, Soft and Hard, and the end of Completing."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from model.language import Expr, Machine, among, any_, ite, require, when

@@ -3,8 +3,6 @@
 It is the design edition without order, gates, timers and messages. Each action touches one application.
 """
 
-from __future__ import annotations
-
 from model.language import Machine, among, ite, require
 from specs._support.bundling import bundled
 from specs._support.parameters import check_size

@@ -1,7 +1,5 @@
 """Properties of YuniKorn's slice."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, all_, among, any_, implies, ite, sum_
 from specs.yunikorn.design import App, Node
 from specs.yunikorn.slice.state import Life, Queue, State

@@ -1,7 +1,5 @@
 """The state of YuniKorn's slice."""
 
-from __future__ import annotations
-
 import enum
 
 from model.language import Expr, Machine, Sort, sum_

@@ -1,7 +1,5 @@
 """The real YuniKorn core follows the spec, also through its known faults. `make test-external` builds the driver."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import sys

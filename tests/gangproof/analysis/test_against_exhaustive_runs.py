@@ -1,7 +1,5 @@
 """Compare every verdict and outlook with an exhaustive search that shares no code with the analysis."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """The loops of systems other than Kueue, and what ends them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A scheduler that keeps its tables between cycles decides what a new one does, in whatever order it sees states."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Kueue's verdicts and outlooks against an independent search of all runs."""
 
-from __future__ import annotations
-
 import pytest
 
 from gangproof.analysis.verification import Question, Verdict

@@ -1,7 +1,5 @@
 """Verdicts and outlooks for Kueue in the situations that the random clusters lack."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 

@@ -3,8 +3,6 @@
 The search knows each job and each GPU. The analysis sees only the sums that the GCS reports.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """What each export of a running Ray shows, and what the answer says where it cannot show something."""
 
-from __future__ import annotations
-
 import base64
 import json
 import sys

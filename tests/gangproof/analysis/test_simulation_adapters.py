@@ -1,7 +1,5 @@
 """The simulation adapters are shortcuts for the transition model, and start the same jobs at the same times."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 

@@ -1,7 +1,5 @@
 """A simulated job follows its workload's controller, in the adapters as in the transition model."""
 
-from __future__ import annotations
-
 import csv
 import json
 import statistics

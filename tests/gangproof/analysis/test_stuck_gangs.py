@@ -1,7 +1,5 @@
 """A gang is `stuck` only if no order of events lets it start, and `wait` only if every order does."""
 
-from __future__ import annotations
-
 import gzip
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """Clusters whose verdicts follow from arithmetic, including some that are too large for an exhaustive search."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

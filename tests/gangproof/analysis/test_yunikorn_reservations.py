@@ -1,7 +1,5 @@
 """Reservations of nodes and of placeholders, from one cycle of the model to the next."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 

@@ -1,7 +1,5 @@
 """Streams that close, files that are not files, specs that misbehave: one message, the right status."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

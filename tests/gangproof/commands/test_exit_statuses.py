@@ -1,7 +1,5 @@
 """The command line: exit statuses, JSON against the published schemas, and mistakes reported in one line."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The examples in ``--help`` are commands that work."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``gangproof check`` under real signals: its messages, its checkpoints, and ``--resume``."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """Slips on the command line cost no file, and odd numbers get an answer."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

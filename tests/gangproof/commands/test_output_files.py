@@ -1,7 +1,5 @@
 """No output of any command replaces a file that gangproof did not write as such an output."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Commands on a user's own files, with the defaults, names and units of those files."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``gangproof prove --any-size``: its text and JSON."""
 
-from __future__ import annotations
-
 import pytest
 
 from gangproof.cli import run

@@ -1,7 +1,5 @@
 """``prove --any --certificate`` and ``verify-certificate``, on right, tampered and malformed files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """``prove --certificate`` and ``verify-certificate``: exit statuses, JSON, and mistakes reported in one line."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A design rule that the output cites by ID is also stated."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

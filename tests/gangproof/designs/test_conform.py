@@ -1,7 +1,5 @@
 """``gangproof conform``: answers by the schema, statuses, and mistakes in a log reported with their line."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

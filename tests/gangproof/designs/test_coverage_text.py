@@ -1,7 +1,5 @@
 """Coverage as text: long lists are cut with a note, and a partial analysis claims nothing about the rest."""
 
-from __future__ import annotations
-
 from gangproof.designs.check.coverage import unseen_blocks
 from gangproof.output.text import table, to_text
 from model.results.coverage import BlockedAction, Conjunct, Taken, Unseen

@@ -1,7 +1,5 @@
 """Ways in which a spec that is wrong could seem to hold."""
 
-from __future__ import annotations
-
 import json
 import os
 import py_compile

@@ -1,7 +1,5 @@
 """Ordinary mistakes that could leave an answer green, each beside a right spec or driver that must stay green."""
 
-from __future__ import annotations
-
 import functools
 import threading
 from pathlib import Path

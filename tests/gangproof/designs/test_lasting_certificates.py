@@ -1,7 +1,5 @@
 """A certificate that is not written is reported, and one that is written outlasts editors, solvers and releases."""
 
-from __future__ import annotations
-
 import codecs
 import json
 import re

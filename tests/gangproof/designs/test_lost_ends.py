@@ -1,7 +1,5 @@
 """A heartbeat must not hide the deadlock of some runs because other runs reach the terminal condition."""
 
-from __future__ import annotations
-
 import pytest
 
 import gangproof

@@ -1,7 +1,5 @@
 """A green answer about many sets of values must be true of each set that was looked at."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

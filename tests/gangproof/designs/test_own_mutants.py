@@ -1,7 +1,5 @@
 """`gangproof mutants FILE.py:FUNCTION`: the faults that a user's file lists."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

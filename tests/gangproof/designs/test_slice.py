@@ -1,7 +1,5 @@
 """``gangproof slice``: its text and JSON."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

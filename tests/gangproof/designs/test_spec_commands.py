@@ -1,7 +1,5 @@
 """The command line on specs: traces, explain, export, simulate, mutants."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

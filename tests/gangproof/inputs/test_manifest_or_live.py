@@ -1,7 +1,5 @@
 """A manifest gives the same answer as the objects that real controllers have made from it."""
 
-from __future__ import annotations
-
 import pytest
 
 from bench.live import score

@@ -1,7 +1,5 @@
 """Gangs are found and shown by the names that users gave to their workloads."""
 
-from __future__ import annotations
-
 import html
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``compare`` with every policy, metrics, compaction and plots, on the command line."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 from pathlib import Path
 

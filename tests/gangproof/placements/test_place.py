@@ -1,7 +1,5 @@
 """``place`` on manifests: a defragmentation plan, weights of namespaces, and input that cannot work."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """``gangproof scenario``: each scenario in a line, mistakes with file and path. The system here is a toy."""
 
-from __future__ import annotations
-
 import importlib
 import json
 import sys

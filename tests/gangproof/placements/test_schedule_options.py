@@ -1,7 +1,5 @@
 """``schedule --option``: Volcano's editions with the weights of namespaces, and Kubernetes' weights of plugins."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

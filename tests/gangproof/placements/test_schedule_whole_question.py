@@ -1,7 +1,5 @@
 """``gangproof schedule`` answers the whole question where the policy knows it: nothing is dropped on the way."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """``gangproof simulate INPUT --policy``: traces, settings and logs, and their errors."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

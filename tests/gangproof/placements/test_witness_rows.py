@@ -1,7 +1,5 @@
 """A witness shows its placement constraints."""
 
-from __future__ import annotations
-
 from gangproof.placements.wording.witness import free, left_out, members
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.node import Constraints, Operator, Requirement, Taint, TaintEffect, Toleration

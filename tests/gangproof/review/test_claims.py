@@ -1,7 +1,5 @@
 """Volumes and DRA devices under every scheduler, in manifests and in snapshots."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -4,8 +4,6 @@ Set GANGPROOF_KUBERNETES_BIN to a directory with etcd and the servers of Kuberne
 namespace that has only loopback. No provisioner runs: a pod counts as placed once its new claim has a selected node.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """A gang that starts in the model, and that the cluster has left pending for minutes, gets no reassuring answer."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

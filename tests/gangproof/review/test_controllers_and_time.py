@@ -1,7 +1,5 @@
 """Answers that depend on controllers, admission and time. Each follows from the manifests by reasoning."""
 
-from __future__ import annotations
-
 import json
 import re
 

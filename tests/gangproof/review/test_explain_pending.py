@@ -1,7 +1,5 @@
 """``explain-pending`` on the command line."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

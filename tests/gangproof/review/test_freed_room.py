@@ -1,7 +1,5 @@
 """A pod that cannot preempt races with a lesser preemptor for the room that it frees."""
 
-from __future__ import annotations
-
 import pytest
 
 import gangproof

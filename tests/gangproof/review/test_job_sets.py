@@ -1,7 +1,5 @@
 """The order and the end of a JobSet's jobs, on one node of 4 CPUs. Each case follows from JobSet's source."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

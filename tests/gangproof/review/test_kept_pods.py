@@ -1,7 +1,5 @@
 """Work that keeps its pods after it has finished, and the setting that removes them."""
 
-from __future__ import annotations
-
 import pytest
 
 from gangproof import explain_pending

@@ -1,7 +1,5 @@
 """``gangproof lint``: each rule reports its fault with the location, and passes the corrected input."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

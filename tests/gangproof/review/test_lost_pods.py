@@ -1,7 +1,5 @@
 """A workload reacts to the loss of a pod in the same way under every scheduler."""
 
-from __future__ import annotations
-
 import pytest
 
 from gangproof import explain_pending

@@ -1,7 +1,5 @@
 """A pod whose template has a ``nodeName`` goes to that node's kubelet, and no scheduler sees it."""
 
-from __future__ import annotations
-
 import pytest
 
 import gangproof

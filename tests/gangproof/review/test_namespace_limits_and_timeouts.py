@@ -1,7 +1,5 @@
 """Object counts, quotas beside placeholders, and what each command says about timeouts."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The page in headless Chromium. Without one on the PATH these tests are skipped; CI fails instead."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

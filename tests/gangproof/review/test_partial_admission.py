@@ -1,7 +1,5 @@
 """Kueue shrinks a Job to its quota. From then on, the admitted size counts, and not the minimum."""
 
-from __future__ import annotations
-
 import pytest
 
 import gangproof

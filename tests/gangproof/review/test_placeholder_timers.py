@@ -1,7 +1,5 @@
 """YuniKorn's placeholder timer can end before the gang has had its chance."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

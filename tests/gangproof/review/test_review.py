@@ -1,7 +1,5 @@
 """The review of one cluster: its checks, JSON and page."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from html.parser import HTMLParser

@@ -1,7 +1,5 @@
 """``review BEFORE AFTER``."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

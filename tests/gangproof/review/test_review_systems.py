@@ -1,7 +1,5 @@
 """Each system is reviewed with its own policy, checks and advisories."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from html import unescape

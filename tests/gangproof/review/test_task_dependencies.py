@@ -1,7 +1,5 @@
 """A Volcano task with ``dependsOn`` waits for the minimum of the tasks that it names, and for no other pods."""
 
-from __future__ import annotations
-
 import pytest
 
 import gangproof

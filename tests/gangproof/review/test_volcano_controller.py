@@ -1,7 +1,5 @@
 """What Volcano's scheduler and Job controller keep and end between cycles."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Answers that follow from the manifests by reasoning, where a simpler model would be confidently wrong."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

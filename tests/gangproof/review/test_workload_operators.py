@@ -1,7 +1,5 @@
 """Answers that depend on what an operator does. Each case follows from that operator's source."""
 
-from __future__ import annotations
-
 import pytest
 
 from gangproof.review.build import review

@@ -1,7 +1,5 @@
 """YuniKorn lets a waiting pod reserve a node that its volume cannot reach."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

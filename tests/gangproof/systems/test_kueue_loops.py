@@ -1,7 +1,5 @@
 """Our answers about the manifests on which the real Kueue was seen to loop, or to come to rest."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

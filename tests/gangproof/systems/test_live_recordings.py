@@ -1,7 +1,5 @@
 """Replays recordings of complete real systems, and checks the rules by which they are scored."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Answers name the running release, and are UNKNOWN for the gangs that it may treat differently."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

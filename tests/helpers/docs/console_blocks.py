@@ -9,8 +9,6 @@ blocks of a document run in order, in one shell and one empty directory with the
 ``make generated`` updates the outputs.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Damage for input files: to their bytes, their lines, their tokens, and the values in their JSON or YAML."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

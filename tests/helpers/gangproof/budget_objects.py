@@ -1,7 +1,5 @@
 """PodDisruptionBudgets, and selectors that their users read differently."""
 
-from __future__ import annotations
-
 from tests.helpers.gangproof.review_objects import obj
 
 NOT_READY = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}

@@ -1,7 +1,5 @@
 """Builders of storage and of DRA devices. A real API server accepts these objects."""
 
-from __future__ import annotations
-
 from tests.helpers.gangproof.review_objects import obj
 
 STORAGE, DRA = "storage.k8s.io/v1", "resource.k8s.io/v1"

@@ -1,7 +1,5 @@
 """Commands, run in this process, and a spec as a user writes it."""
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from importlib.resources import files

@@ -1,7 +1,5 @@
 """Configurations without jobs, for the drawn workloads of a review. Each has one flaw, or none."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -7,8 +7,6 @@ There are two sets of runs. Every answer must cover the *required* runs, so thes
 The *permitted* runs add the freedoms that the documentation leaves open, and a VIOLATED needs one of them.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence

@@ -3,8 +3,6 @@
 python -m tests.helpers.gangproof.false_answers volcano --count 1000
 """
 
-from __future__ import annotations
-
 import contextlib
 import sys
 import time

@@ -1,7 +1,5 @@
 """Small live clusters of each system, with devices, volumes, running work and unrelated objects, and a new job."""
 
-from __future__ import annotations
-
 import copy
 import json
 import random

@@ -3,8 +3,6 @@
 Pods ask for one CPU and some GPUs. kube-scheduler then prefers the nodes with the fewest pods, with ties at random.
 """
 
-from __future__ import annotations
-
 import json
 import tempfile
 from functools import cached_property

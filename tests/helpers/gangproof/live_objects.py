@@ -1,7 +1,5 @@
 """A small Volcano cluster that a real API server accepts. Every value that must not leave it contains CANARY."""
 
-from __future__ import annotations
-
 from typing import Any
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"

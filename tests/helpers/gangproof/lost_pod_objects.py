@@ -1,7 +1,5 @@
 """A running workload of three pods with one CPU each, of every kind and under every scheduler."""
 
-from __future__ import annotations
-
 import json
 
 from tests.helpers.gangproof.review_objects import VOLCANO, node, obj, queue, spec, volcano_conf, yunikorn_conf

@@ -4,8 +4,6 @@ The shim creates pods one by one, so new requests reach the core in any order. T
 Once requests have waited, the reference core decides in which order they are served, reserve nodes and preempt.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence

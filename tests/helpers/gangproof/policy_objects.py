@@ -1,7 +1,5 @@
 """Admission policies with their bindings."""
 
-from __future__ import annotations
-
 from tests.helpers.gangproof.review_objects import obj
 
 ADMISSION = "admissionregistration.k8s.io/v1"

@@ -1,7 +1,5 @@
 """Builds a ``Prover`` from the model alone, without the search."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Short builders of Kubernetes objects for reviews of whole manifests."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

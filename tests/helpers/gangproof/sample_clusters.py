@@ -1,7 +1,5 @@
 """Lists of Kubernetes objects that together use every reader."""
 
-from __future__ import annotations
-
 import functools
 from dataclasses import replace
 from pathlib import Path

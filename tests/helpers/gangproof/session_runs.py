@@ -1,7 +1,5 @@
 """The steps of Volcano and kube-scheduler in an exhaustive search. Each calls the reference scheduler."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

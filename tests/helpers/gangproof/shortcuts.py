@@ -1,7 +1,5 @@
 """Short ways into the analysis of a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 

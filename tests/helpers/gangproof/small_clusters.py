@@ -1,7 +1,5 @@
 """Random snapshots that are small enough for an exhaustive search, with real units and awkward sizes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace

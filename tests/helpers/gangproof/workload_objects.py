@@ -1,7 +1,5 @@
 """Builders of Jobs and Deployments with requests and priorities, and the outlooks that gangproof gives them."""
 
-from __future__ import annotations
-
 from gangproof import explain_pending
 from tests.helpers.gangproof.review_objects import obj
 

@@ -1,7 +1,5 @@
 """The part of `make lint` that refuses `for x in xs if c else ():`, whose condition readers miss."""
 
-from __future__ import annotations
-
 import ast
 import sys
 from collections.abc import Iterator

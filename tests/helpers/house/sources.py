@@ -1,7 +1,5 @@
 """Reading the project's own source files, for the tests that hold its conventions."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from functools import cache

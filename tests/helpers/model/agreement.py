@@ -1,7 +1,5 @@
 """Compares the compiled explorer with the interpreter."""
 
-from __future__ import annotations
-
 from model.explore import Exploration
 from model.language import Machine, PropertyKind
 from model.results.verdict import Outcome

@@ -1,7 +1,5 @@
 """Explores a machine with the interpreter alone. The tests compare each engine with this search."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Certificates of small machines, and what is said of edited ones."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from model.language import Expr, Machine, require

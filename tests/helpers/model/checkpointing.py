@@ -1,7 +1,5 @@
 """Helpers to interrupt searches and compare their results."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

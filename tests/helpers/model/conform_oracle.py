@@ -1,7 +1,5 @@
 """The meaning of conformance, in the plainest way: every order, every state, by the interpreter."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Sequence
 

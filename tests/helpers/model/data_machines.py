@@ -1,7 +1,5 @@
 """Machines with channels, and helpers that check them against the interpreter."""
 
-from __future__ import annotations
-
 import enum
 
 from model.language import (

@@ -1,7 +1,5 @@
 """A machine with one of each construct, to be used wrongly."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

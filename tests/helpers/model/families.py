@@ -1,7 +1,5 @@
 """Random machines as families: the same machine with other numbers of elements."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """A few random examples: what costs a solver's time for each."""
 
-from __future__ import annotations
-
 from hypothesis import HealthCheck, Phase, settings
 
 

@@ -1,7 +1,5 @@
 """The language reference, from the docstrings of `model.language`; as a script it writes it anew."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Callable

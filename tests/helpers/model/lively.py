@@ -1,7 +1,5 @@
 """Compares the compiled liveness verdicts with the interpreter's."""
 
-from __future__ import annotations
-
 from model.explore import Exploration
 from model.language import Machine
 from model.results.verdict import Outcome, PropertyVerdict

@@ -1,7 +1,5 @@
 """Specs with one mistake each, written as a user would, and what must be said about it: the words, and the line."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 `python -m tests.helpers.model.open_specs 300` judges that many, and prints the counts.
 """
 
-from __future__ import annotations
-
 import linecache
 import random
 import sys

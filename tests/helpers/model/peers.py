@@ -1,7 +1,5 @@
 """Runs TLC and Spin on exported models."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

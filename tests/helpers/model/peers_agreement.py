@@ -1,7 +1,5 @@
 """What other model checkers must find of a machine, by the interpreter, and whether they did."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection
 from dataclasses import dataclass, field

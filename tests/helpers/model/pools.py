@@ -1,7 +1,5 @@
 """A small spec whose parameters the tests of `--any` pass on in many ways."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from model.language import Machine, Sort, by_size, require, sum_

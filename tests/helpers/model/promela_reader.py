@@ -1,7 +1,5 @@
 """An interpreter of the Promela that is exported, which knows nothing of the machines that it was made from."""
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Callable

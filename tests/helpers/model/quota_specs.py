@@ -3,8 +3,6 @@
 Their ranges end at a parameter, their counters count up or down, and their loops write several cells.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Compares the compiled explorer with the interpreter on a random machine, and lists the features that it uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from model.explore import Exploration

@@ -1,7 +1,5 @@
 """Random deductions about fair loops that violate a liveness property. The interpreter says which of them are true."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections.abc import Iterator

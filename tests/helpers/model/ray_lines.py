@@ -1,7 +1,5 @@
 """Runs of the reference's autoscaler as the text that Ray's instance manager logs."""
 
-from __future__ import annotations
-
 import random
 from datetime import datetime, timedelta
 

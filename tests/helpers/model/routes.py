@@ -1,7 +1,5 @@
 """Every route from a machine to an answer. Each agrees with the interpreter, says UNKNOWN, or refuses the machine."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections import Counter

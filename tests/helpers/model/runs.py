@@ -1,7 +1,5 @@
 """Runs of a machine by hand: the state after each call, as the golden interpreter has it."""
 
-from __future__ import annotations
-
 from model.language import Machine
 from model.results.trace import Step, Trace, named_state
 from model.semantics import Fault, Instance, Semantics, State

@@ -1,7 +1,5 @@
 """The value of a certificate's term in a finite structure, by brute force."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import operator

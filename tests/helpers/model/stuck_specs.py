@@ -3,8 +3,6 @@
 `python -m tests.helpers.model.stuck_specs 200` judges that many generated ones, and prints the counts.
 """
 
-from __future__ import annotations
-
 import itertools
 import linecache
 import random

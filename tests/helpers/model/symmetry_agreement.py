@@ -1,7 +1,5 @@
 """Compares a search under symmetry reduction with the interpreter's full search."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from model.explore import Exploration

@@ -1,7 +1,5 @@
 """Runs of the reference's core as the events that YuniKorn's core sends."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from random import Random

@@ -1,7 +1,5 @@
 """Runs a notebook from top to bottom. ``make generated`` updates the stored outputs."""
 
-from __future__ import annotations
-
 import copy
 import os
 import re

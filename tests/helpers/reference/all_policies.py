@@ -1,7 +1,5 @@
 """Every registered policy as a function from a cluster to a placement, and the features of the real schedulers."""
 
-from __future__ import annotations
-
 import functools
 from typing import Final
 

@@ -1,7 +1,5 @@
 """FGD's measure of fragmentation, as its paper defines it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from reference.cluster import Node, Resources

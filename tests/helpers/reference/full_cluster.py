@@ -1,7 +1,5 @@
 """A small cluster that is full to the last unit, with variations that each break one rule."""
 
-from __future__ import annotations
-
 from reference.cluster import (
     ANYWHERE,
     PODS,

@@ -1,7 +1,5 @@
 """Random clusters and events for the Kubernetes reference, and validation of its decisions."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 

@@ -1,7 +1,5 @@
 """Builders of Kubernetes objects."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Answers of the reference to problems given as JSON, answers made comparable, and the scenarios in tests/data."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from typing import Any

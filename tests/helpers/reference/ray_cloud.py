@@ -1,7 +1,5 @@
 """Applies the requests that Ray's autoscaler has made of a fake cloud."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A feature decides a problem if the answer changes without it.
 ``pytest -s tests/reference/schedulers/ray/test_features.py`` prints how often each does.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Callable, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Reads the requests of Ray's scheduler from files."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

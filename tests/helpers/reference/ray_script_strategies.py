@@ -3,8 +3,6 @@
 The script runs while it is drawn, so each event suits the current state. The resulting JSON is self-contained.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -6,8 +6,6 @@ integers, halves and quarters, which doubles add exactly, and ``decimals`` adds 
 because Ray's sums depend on their order.
 """
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

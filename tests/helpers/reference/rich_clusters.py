@@ -10,8 +10,6 @@ weights and reservations, node types, and GPUs by device.
     def test_my_scheduler(cluster): ...
 """
 
-from __future__ import annotations
-
 import functools
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 Nothing changes between two instants, so each integral is a sum over those gaps.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections.abc import Iterable, Iterator

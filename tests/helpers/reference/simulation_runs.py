@@ -1,7 +1,5 @@
 """Small random runs: a cluster, jobs on it, nodes that come and go, pods that fail, any scheduler."""
 
-from __future__ import annotations
-
 import functools
 from dataclasses import dataclass, replace
 from typing import Any

@@ -4,8 +4,6 @@ It checks what no single snapshot shows: that work is conserved across attempts,
 one card. The cluster must have no running pods that are not jobs.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter, defaultdict
 

@@ -11,8 +11,6 @@ schedulers only compare them.
     def test_my_scheduler(cluster): ...
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Sequence
 from dataclasses import replace

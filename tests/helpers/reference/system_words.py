@@ -1,7 +1,5 @@
 """Short text summaries of clusters, for table-driven tests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster import (

@@ -1,7 +1,5 @@
 """Clusters in units of one resource, for tests that are worked out by hand."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from reference.cluster import (

@@ -8,8 +8,6 @@ Only the names of keys and their types are kept. Releases are merged, so a key i
 ``reference.manifests.schemas.table`` describes the notation.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import re

@@ -1,7 +1,5 @@
 """Hypothesis strategies for small Volcano clusters and events, and their conversion for the validator."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The register of YuniKorn's rules and their tests, and steps that the tests share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

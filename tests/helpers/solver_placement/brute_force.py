@@ -3,8 +3,6 @@
 Shares nothing with the solver. Only for tiny clusters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations
 

@@ -4,8 +4,6 @@ The enumeration shares nothing with the solver: objectives are computed from nam
 solver_placement/README.md defines them.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import random

@@ -1,7 +1,5 @@
 """A cluster of 1,200 nodes, from a seed: racks of 16, four kinds of nodes, running pods, queues on two levels."""
 
-from __future__ import annotations
-
 import random
 
 from reference.cluster import (

@@ -1,7 +1,5 @@
 """Describes and reads the small worlds of `solver_placement.small_scope`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The autoscaled gang as plain Python: written beside the spec, to be compared with it, and sharing nothing with it."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

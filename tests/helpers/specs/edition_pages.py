@@ -1,7 +1,5 @@
 """Writes editions.md beside each spec with editions: the properties that they answer differently."""
 
-from __future__ import annotations
-
 import importlib
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The gang spec with the properties of its life cycle, which the benchmark model leaves out."""
 
-from __future__ import annotations
-
 from model.language import Expr, Machine, Variable, Variation, after, all_, among, implies, sum_
 from specs.gang.machine import App, AppState, Node, gang
 

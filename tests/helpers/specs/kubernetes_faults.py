@@ -1,7 +1,5 @@
 """Faults injected into the Kubernetes reference, each with its expected error message."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

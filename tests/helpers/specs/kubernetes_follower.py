@@ -1,7 +1,5 @@
 """Follows the reference scheduler in the kubernetes spec, step by step."""
 
-from __future__ import annotations
-
 from model.semantics import Fault
 from specs._support.walking import Call, SpecWalk
 from specs.kubernetes.conformance.binding import Setup

@@ -1,7 +1,5 @@
 """Runs of the Kubernetes reference in a small scope, with the spec alongside."""
 
-from __future__ import annotations
-
 import copy
 import functools
 import re

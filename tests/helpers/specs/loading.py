@@ -1,7 +1,5 @@
 """Short ways to load a spec's family or slice, and to check a slice."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Follows the reference scheduler in the predicate_cache spec, step by step."""
 
-from __future__ import annotations
-
 from model.language import Machine
 from reference.schedulers.volcano.events import Record
 from reference.schedulers.volcano.scheduler import Scheduler

@@ -10,8 +10,6 @@ fails the first row. An error after a swap names a request that no row waits for
 order as lost. The test may advance time only where the spec lets rows time out (`Follower.may_jump`).
 """
 
-from __future__ import annotations
-
 from model.language import Machine
 from specs._support.walking import Call, Divergence, SpecWalk
 from specs.ray.conformance.binding import JUMP_MS, PAUSE_MS, Change, World, scope_of

@@ -1,7 +1,5 @@
 """A spec's table of design rules. The table and the docstrings must cite each other."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Selects a sample of a long table for the fast tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

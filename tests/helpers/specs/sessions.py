@@ -4,8 +4,6 @@ The scheduler runs a whole session and reports each step to an observer. A spec 
 stopping the session where its own run ends.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The tables of a spec's reference.md and sizes.csv, and what the explorer finds for their rows."""
 
-from __future__ import annotations
-
 import csv
 import re
 from pathlib import Path

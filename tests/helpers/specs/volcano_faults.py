@@ -1,7 +1,5 @@
 """Faults of the Volcano reference, each as the arguments of ``monkeypatch.setattr``."""
 
-from __future__ import annotations
-
 from reference.schedulers.volcano.decisions import Decisions
 from reference.schedulers.volcano.plugins.capacity import Capacity
 from reference.schedulers.volcano.plugins.drf import Drf

@@ -3,8 +3,6 @@
 The spec has a closed form for at most two queues; this is what the tests compare it with.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from fractions import Fraction
 

@@ -1,7 +1,5 @@
 """Runs of Volcano's reference in a small scope, with the spec alongside."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Any

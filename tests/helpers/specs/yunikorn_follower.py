@@ -1,7 +1,5 @@
 """Follows the reference scheduler in the yunikorn spec, step by step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from model.language import Machine

@@ -1,7 +1,5 @@
 """Explores every run of a YuniKorn core in a small scope, together with the spec. Pod keys are ignored."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 from dataclasses import dataclass, field

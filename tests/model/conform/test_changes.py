@@ -1,7 +1,5 @@
 """Logs of changes: no value hides within a step, and a broken property is told with the record that breaks it."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

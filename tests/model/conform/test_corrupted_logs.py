@@ -4,8 +4,6 @@ Each log must conform before it is corrupted. If it still does, the interpreter 
 ``pytest -s`` prints these cases.
 """
 
-from __future__ import annotations
-
 import importlib
 import itertools
 import json

@@ -1,7 +1,5 @@
 """A budget that runs out after a record was refused: the log diverges all the same."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.conform import Ending, conform

@@ -1,7 +1,5 @@
 """`conform` against the plain oracle, on random machines and on logs of their runs, whole, corrupted and with holes."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Names of a log within the values that it tells, and records that say nothing."""
 
-from __future__ import annotations
-
 import enum
 import json
 from collections.abc import Sequence

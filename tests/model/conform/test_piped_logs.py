@@ -1,7 +1,5 @@
 """A log in a pipe is read whole, though its beginning was looked at to tell the format."""
 
-from __future__ import annotations
-
 import subprocess
 
 import pytest

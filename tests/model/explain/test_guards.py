@@ -1,7 +1,5 @@
 """Why an action is enabled or not: against the interpreter, on random machines and by hand."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 

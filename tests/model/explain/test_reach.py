@@ -1,7 +1,5 @@
 """Why a state is reachable: the nearest state, against all states of small machines."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """State, memory and time budgets, stopping at the first violation, progress reports, and threads."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

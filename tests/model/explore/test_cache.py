@@ -1,7 +1,5 @@
 """The cache of object code, including damaged files."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

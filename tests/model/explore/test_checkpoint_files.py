@@ -1,7 +1,5 @@
 """Damaged checkpoints and unusable paths are reported, and other files are left intact."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

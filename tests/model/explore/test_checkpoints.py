@@ -1,7 +1,5 @@
 """A search that resumes from a checkpoint gives the same results as an uninterrupted one."""
 
-from __future__ import annotations
-
 import functools
 from pathlib import Path
 

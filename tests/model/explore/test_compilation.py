@@ -1,7 +1,5 @@
 """Size limits, constant folding, and the bytecode."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Exact state counts for the benchmark sizes, and the contents of verdicts."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.explore import Exploration, explore

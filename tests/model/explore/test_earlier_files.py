@@ -1,7 +1,5 @@
 """Checkpoints and sweeps that earlier releases wrote give today's answer, unless the spec was edited."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

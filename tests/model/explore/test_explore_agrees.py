@@ -1,7 +1,5 @@
 """The compiled explorer against the interpreter, for each operator and statement."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Channels: the compiled explorer against the interpreter and closed-form counts."""
 
-from __future__ import annotations
-
 import enum
 import math
 

@@ -1,7 +1,5 @@
 """Sets, elements, records and timers: the compiled explorer against the interpreter and closed-form counts."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.explore import Exploration

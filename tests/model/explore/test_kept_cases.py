@@ -1,7 +1,5 @@
 """Regression cases, shrunk by Hypothesis."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Expr, Machine, Sort, all_, require

@@ -1,7 +1,5 @@
 """State packing, and machines whose states take one or more words."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

@@ -1,7 +1,5 @@
 """The order of states, and so the choice of trace, does not depend on threads, table growth or interruptions."""
 
-from __future__ import annotations
-
 import itertools
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``possible`` against networkx on random graphs, and on worst cases for the backward sweep."""
 
-from __future__ import annotations
-
 import networkx as nx
 import pytest
 from hypothesis import given, settings

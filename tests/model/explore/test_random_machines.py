@@ -1,7 +1,5 @@
 """The compiled explorer against the interpreter on random machines."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Callable

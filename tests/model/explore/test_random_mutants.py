@@ -1,7 +1,5 @@
 """The compiled explorer against the interpreter on mutants of random machines."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, Phase, assume, given, settings
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The coverage report against the interpreter on random machines."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Random walks against the interpreter on random machines."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import numpy as np

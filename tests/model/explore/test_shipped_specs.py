@@ -3,8 +3,6 @@
 The interpreter takes minutes where the explorer takes a second, so the fast tests check only a sample of states.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from types import MappingProxyType

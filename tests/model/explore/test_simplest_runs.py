@@ -1,7 +1,5 @@
 """Brute-force checks that no shortest run changes fewer cells than the trace."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from random import Random

@@ -1,7 +1,5 @@
 """Random walks: seeds, threads, statistics, shrinking and time limits; counting distinct states."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Spilling to disk gives the same answers, keeps the memory budget, and leaves no files."""
 
-from __future__ import annotations
-
 import functools
 import mmap
 import os

@@ -1,7 +1,5 @@
 """The hash table on its own: collisions, growth and full tables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Invalid thread counts, and exceptions that must not leave threads waiting at a barrier."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

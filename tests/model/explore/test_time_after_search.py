@@ -1,7 +1,5 @@
 """Analyses after the search obey the time limit, except for counterexamples. Long traces are built quickly."""
 
-from __future__ import annotations
-
 import json
 from importlib.resources import files
 

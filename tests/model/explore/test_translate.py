@@ -1,7 +1,5 @@
 """Kernels mean what the same functions mean in Python, on any processor."""
 
-from __future__ import annotations
-
 import itertools
 import platform
 import subprocess

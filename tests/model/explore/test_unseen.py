@@ -1,7 +1,5 @@
 """The coverage report: blocked actions, values never taken, and idle steps."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Explorer and bounded model checking: of every shipped spec, edition and mutant the same verdicts and lengths."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

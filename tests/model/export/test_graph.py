@@ -1,7 +1,5 @@
 """State graphs against the interpreter: all states and steps, and what merging makes of them."""
 
-from __future__ import annotations
-
 import enum
 import re
 from typing import Any

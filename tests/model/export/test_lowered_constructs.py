@@ -1,7 +1,5 @@
 """Computed indices, successors, ranges, subsets and group fairness mean the same in every engine and export."""
 
-from __future__ import annotations
-
 import enum
 import itertools
 import runpy

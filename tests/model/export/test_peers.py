@@ -4,8 +4,6 @@ They run where GANGPROOF_PEERS says so: with ``required``, as under ``make``, th
 with ``present`` they are skipped there.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

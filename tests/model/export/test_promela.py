@@ -1,7 +1,5 @@
 """Models for Spin, read by an interpreter of their own: they are the machines that they were made from."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, given, settings
 

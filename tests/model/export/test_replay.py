@@ -1,7 +1,5 @@
 """Traces in ITF that come back, from here and from other tools: runs of the spec, or the first step that is none."""
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Sets, records and channels in JSON and ITF: values with parts, as the schemas say; names that would be ambiguous."""
 
-from __future__ import annotations
-
 import copy
 import enum
 import json

@@ -1,7 +1,5 @@
 """Modules of TLA+: what they say, in which words, and what they refuse. TLC reads them in `test_peers`."""
 
-from __future__ import annotations
-
 import enum
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Line breaks do not change the meaning of an expression in TLA+."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from pathlib import Path

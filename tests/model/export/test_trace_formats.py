@@ -1,7 +1,5 @@
 """Traces as ITF and as Mermaid sequence diagrams: nothing is lost, and nothing breaks the syntax."""
 
-from __future__ import annotations
-
 import json
 import re
 

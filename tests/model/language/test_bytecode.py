@@ -1,7 +1,5 @@
 """The parts that depend on CPython's instructions."""
 
-from __future__ import annotations
-
 import dis
 import inspect
 import itertools

@@ -1,7 +1,5 @@
 """Channels and timers used wrongly: the message and the line."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Expr, Machine, Order, all_, record, require, when

@@ -1,7 +1,5 @@
 """Sets, elements and records used wrongly: the message and the line."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Expr, all_, choose, count_, record, require, when

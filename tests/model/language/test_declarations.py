@@ -1,7 +1,5 @@
 """Declarations: sorts, variables, tables, initial values, actions, properties, and what speaks of actions."""
 
-from __future__ import annotations
-
 import enum
 
 import pytest

@@ -1,7 +1,5 @@
 """`describe`: the text of a machine, which builds the machine again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

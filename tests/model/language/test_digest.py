@@ -1,7 +1,5 @@
 """A digest notices a changed spec, but not a reworded one."""
 
-from __future__ import annotations
-
 import hashlib
 
 import gangproof

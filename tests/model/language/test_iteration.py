@@ -1,7 +1,5 @@
 """``for a in App`` yields one bound variable; every use of a sort that would see it as the elements is an error."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Expr, all_, any_, choose, max_, min_, require, sum_

@@ -1,7 +1,5 @@
 """docs/reference/language.md is what the docstrings say, and leaves no word out."""
 
-from __future__ import annotations
-
 from tests.helpers.model.language_page import PAGE, left_out, page
 
 

@@ -1,7 +1,5 @@
 """A spec with a likely slip never HOLDS, and its line is named. Similar code that means what it says is accepted."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator
 from pathlib import Path

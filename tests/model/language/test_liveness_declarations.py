@@ -1,7 +1,5 @@
 """``eventually``, ``leads_to`` and the fairness that they name: what is declared, and how mistakes are told."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

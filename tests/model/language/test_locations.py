@@ -1,7 +1,5 @@
 """Where errors and parts of a machine say they stand, also where a statement spans lines."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

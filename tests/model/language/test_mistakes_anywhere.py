@@ -1,7 +1,5 @@
 """Each mistake of docs/reference/language.md is reported, wherever the user's code stands."""
 
-from __future__ import annotations
-
 import sys
 import textwrap
 from collections.abc import Callable, Iterator

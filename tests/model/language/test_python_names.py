@@ -1,7 +1,5 @@
 """Python names in bodies: what a loop or a ``when`` block sets is not what it seems, unless it stays inside."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Slips that Python accepts, and that would silently change a spec, are errors with their line."""
 
-from __future__ import annotations
-
 import runpy
 import textwrap
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Messages that say what to write instead: a misspelt member of an enum, and Python's and our own min and max."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An expression has no truth value, and Python's shortcuts around it (``is``, sets, forgotten calls) are caught."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Expr, all_, among, ite, require, sum_

@@ -1,7 +1,5 @@
 """Types: what may be compared, added, written and looked up with what."""
 
-from __future__ import annotations
-
 import enum
 
 import pytest

@@ -1,7 +1,5 @@
 """A watch notices each way of missing an instruction, and no ordinary control flow looks like one."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 

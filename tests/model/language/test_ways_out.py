@@ -1,7 +1,5 @@
 """What was silently lost or silently read: ways out of a when block, lists changed later, ``x.next`` as a value."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Writes, what may be read beside them, and the statements ``require``, ``when``, ``choose`` and ``after``."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Expr, after, all_, choose, implies, ite, require, when

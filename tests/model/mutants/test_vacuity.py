@@ -1,7 +1,5 @@
 """Vacuity checking with mutants: unbroken properties, budgets, and mutants without effect."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import replace

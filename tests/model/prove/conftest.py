@@ -1,7 +1,5 @@
 """The certificate of `gang`, once for all tests."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Machine

@@ -1,7 +1,5 @@
 """Auxiliary invariants: the prover proves and uses them, and no other engine sees them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

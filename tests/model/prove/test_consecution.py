@@ -1,7 +1,5 @@
 """Answers about steps, fresh or remembered, against every state of a small machine."""
 
-from __future__ import annotations
-
 import itertools
 import random
 

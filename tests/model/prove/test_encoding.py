@@ -1,7 +1,5 @@
 """The formulas say what `model.semantics` does, no more and no less: on random machines, state by state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -3,8 +3,6 @@
 GANGPROOF_QUOTA_SPECS=300 tries that many specs.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from unittest import mock

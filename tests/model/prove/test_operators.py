@@ -3,8 +3,6 @@
 Random machines seldom have all operators. Here expressions are made of them directly, and each is computed beside.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """What is proved is true, and what is found is shortest: against `model.semantics`, and on the shipped specs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A proof may use an end of a range, or that no cell is written twice, only if it has proved that."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

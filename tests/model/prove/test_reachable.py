@@ -1,7 +1,5 @@
 """Invariants that are generalised from all reachable states."""
 
-from __future__ import annotations
-
 import itertools
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The same question has the same answer, whatever the process proved before."""
 
-from __future__ import annotations
-
 import gc
 import hashlib
 from collections.abc import Callable, Sequence

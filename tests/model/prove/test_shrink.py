@@ -1,7 +1,5 @@
 """What is left of an invariant is one: everything in it rests on something in it, and the goals are there."""
 
-from __future__ import annotations
-
 from collections.abc import Set
 from itertools import combinations
 

@@ -1,7 +1,5 @@
 """Invariants from Spacer: what they prove is true, what they are told to be is checked, and violations replay."""
 
-from __future__ import annotations
-
 import itertools
 import signal
 from collections.abc import Sequence

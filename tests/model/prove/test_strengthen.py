@@ -1,7 +1,5 @@
 """What lemmas are made of: sums that are equal, and what a step makes of an expression."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

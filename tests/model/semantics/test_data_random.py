@@ -1,7 +1,5 @@
 """Random use of the constructs, step by step beside Python's own deque, Counter, set and dict."""
 
-from __future__ import annotations
-
 import enum
 import functools
 from collections import Counter, deque

@@ -1,7 +1,5 @@
 """The gang spec against the same rules written by hand as a plain breadth-first search: no spec language in here."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Traces without end: as a table, as JSON, and how replay judges them."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

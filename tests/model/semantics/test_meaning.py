@@ -1,7 +1,5 @@
 """What a machine means, on machines small enough to be worked out by hand."""
 
-from __future__ import annotations
-
 import enum
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Traces: as a table for people, as JSON for programs, and replayed."""
 
-from __future__ import annotations
-
 import enum
 import json
 from dataclasses import replace

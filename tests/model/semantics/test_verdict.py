@@ -1,7 +1,5 @@
 """Verdicts: which answer wins, what the command line exits with, and the JSON."""
 
-from __future__ import annotations
-
 import itertools
 import json
 

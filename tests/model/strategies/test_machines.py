@@ -1,7 +1,5 @@
 """The strategy of random machines: they are well-formed, and they shrink."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

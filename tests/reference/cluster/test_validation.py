@@ -1,7 +1,5 @@
 """Validation of a cluster, at construction and in ``problems``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

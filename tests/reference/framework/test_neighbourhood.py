@@ -1,7 +1,5 @@
 """Rules between pods in YuniKorn and Volcano: their shared filter, and what they place."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

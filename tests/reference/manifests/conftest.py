@@ -1,7 +1,5 @@
 """Helpers to load manifests written inside a test."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

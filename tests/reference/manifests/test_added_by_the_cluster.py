@@ -1,7 +1,5 @@
 """What admission, DRA and AppWrappers add to the objects that a user writes."""
 
-from __future__ import annotations
-
 import pytest
 
 import gangproof

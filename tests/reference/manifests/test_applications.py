@@ -1,7 +1,5 @@
 """From pods to gangs and running pods (labels and precedence: k8shim constants; requests: Kubernetes documentation)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Archives, exports of other tools, and folders that also hold other files."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import json

@@ -1,7 +1,5 @@
 """YAML and JSON with positions: both readers against each other and against the standard library."""
 
-from __future__ import annotations
-
 import json
 from decimal import Decimal
 from typing import Any

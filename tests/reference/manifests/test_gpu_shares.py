@@ -1,7 +1,5 @@
 """The share of a GPU that a running pod of KAI holds is not counted, so it must not pass for free room."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Input as people have it: pipes, encodings, dumps, GitOps folders and spreadsheets."""
 
-from __future__ import annotations
-
 import bz2
 import gzip
 import io

@@ -1,7 +1,5 @@
 """KubeSchedulerConfiguration, ResourceQuota and PodGroup validation, from a file to the answer."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

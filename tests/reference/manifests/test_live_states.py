@@ -1,7 +1,5 @@
 """Every workload kind under every queue system, as a live cluster shows it: owners, group object and pods."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """``load`` on files and directories, from kubectl dumps to files that are not manifests."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import os

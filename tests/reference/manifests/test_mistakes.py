@@ -1,7 +1,5 @@
 """Keys are judged by upstream's schemas, and the refusals that people meet put a gang in doubt."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import json

@@ -4,8 +4,6 @@ A valid set of manifests is damaged at random places: values deleted, replaced b
 members duplicated; inside the queue configuration and the task-groups annotation too.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Callable

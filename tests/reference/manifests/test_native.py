@@ -1,7 +1,5 @@
 """The native JSON of a cluster: writes and reads back to an equal cluster; everything else is refused."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import fields, replace

@@ -1,7 +1,5 @@
 """Rules between pods in pod specs, templates and task groups, as the Kubernetes documentation defines them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

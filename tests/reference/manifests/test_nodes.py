@@ -1,7 +1,5 @@
 """Nodes: amounts, labels, taints (field names and meanings: Kubernetes API, core/v1)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """openb tables (columns: Alibaba cluster-trace-gpu-v2023), small ones here and the real ones where they are."""
 
-from __future__ import annotations
-
 import gzip
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Quantities against hand-made tables (values from the Kubernetes and YuniKorn documentation) and exact fractions."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 from math import ceil
 

@@ -1,7 +1,5 @@
 """queues.yaml: keys, defaults and validation of core's configs package (config.go, configvalidator.go)."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The fast JSON and YAML readers against the strict ones: same values, same positions, same errors."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

@@ -2,8 +2,6 @@
 place; and that damaged ones are read or refused, never anything else."""
 # ruff: noqa: E501  a line of the table is a manifest, its place and the message
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

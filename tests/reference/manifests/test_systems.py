@@ -1,7 +1,5 @@
 """Table-driven tests of the gangs and queues of Volcano, Kueue, Kubernetes and coscheduling."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Gang annotations: what the k8shim's parser accepts, skips and refuses (cache/utils.go, gang_utils.go)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Limits of users and groups in queues.yaml, and the user of an application."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

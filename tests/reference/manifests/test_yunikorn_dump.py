@@ -4,8 +4,6 @@ Shapes after yunikorn-core pkg/webservice/dao (queue_info.go, node_info.go, appl
 state_dump.go; the values are made up.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

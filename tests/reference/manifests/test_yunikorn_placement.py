@@ -1,7 +1,5 @@
 """Which queue a YuniKorn application gets, and what the settings read from pods do to the schedule."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

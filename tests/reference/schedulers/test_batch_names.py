@@ -1,7 +1,5 @@
 """Users' names for gangs, task groups and pods never collide inside a reference scheduler."""
 
-from __future__ import annotations
-
 import pytest
 
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup

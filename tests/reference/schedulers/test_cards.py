@@ -1,7 +1,5 @@
 """A share of a GPU comes from one card, under every policy."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import random

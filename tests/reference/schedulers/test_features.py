@@ -1,7 +1,5 @@
 """Each feature that a policy supports changes some placement, and every placement is valid."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """No scheduler's answer depends on the order in which nodes, queues, gangs, running pods or labels are listed."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Running applications count against maxapplications in the validator, the policies and the solver."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """User and group limits: the current YuniKorn obeys them, and the validator agrees independently."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Volcano and kube-scheduler in a simulation: agreement with a snapshot, time, quotas, priorities and lost nodes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Runs with more than plain gangs: required topology, groups larger than their minimum, limits of users."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The heuristics against a plain loop over dictionaries that knows no short cut."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 
 import pytest

@@ -1,7 +1,5 @@
 """Metrics against values that are worked out by hand or stand in textbooks."""
 
-from __future__ import annotations
-
 import itertools
 from fractions import Fraction as F
 

@@ -1,7 +1,5 @@
 """Jobs that resume, the baselines that preempt, users' estimates, and the results for each job."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections import Counter

@@ -1,7 +1,5 @@
 """Random runs, read again from their logs: valid at every instant, whole gangs, conserved work, the same metrics."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from fractions import Fraction

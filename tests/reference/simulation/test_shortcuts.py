@@ -1,7 +1,5 @@
 """A run that skips the futile parts of a backlog has the same events as one that tries every job."""
 
-from __future__ import annotations
-
 import pkgutil
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """Every policy's whole run is valid, and policies are compared on equal terms."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 

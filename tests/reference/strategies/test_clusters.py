@@ -1,7 +1,5 @@
 """The strategies: always valid, interesting often enough, and small when shrunk."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """The validator: each corruption is caught by its own rule, and by no other."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The validator on elastic and composite gangs, and on clusters with features dropped."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

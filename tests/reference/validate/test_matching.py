@@ -1,7 +1,5 @@
 """The validator and ``Node`` each match constraints as Kubernetes does."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

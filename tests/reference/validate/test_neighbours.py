@@ -1,7 +1,5 @@
 """The validator on affinity, anti-affinity and spread, with small placements."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Edge cases of the reduction: free capacity, grouping, presolve, and the mapping back to names."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 

@@ -1,7 +1,5 @@
 """Pods that ask for nothing that a node limits: any number of them fit, whichever gang is looked at first."""
 
-from __future__ import annotations
-
 import pytest
 
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup

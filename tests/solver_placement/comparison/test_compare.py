@@ -1,7 +1,5 @@
 """Greedy versus optimal, and the minimality of the witness."""
 
-from __future__ import annotations
-
 import sys
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Whatever is taken from a cluster on the way to a witness, the policy can still be asked about it."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

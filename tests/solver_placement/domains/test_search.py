@@ -1,7 +1,5 @@
 """The ruin-and-recreate search in topology domains, against the validator, the exact model and planted optima."""
 
-from __future__ import annotations
-
 import random
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """Explanations of inter-pod rules. test_explain_pending.py compares them with brute force."""
 
-from __future__ import annotations
-
 import random
 import time
 from dataclasses import replace

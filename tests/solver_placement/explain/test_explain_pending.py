@@ -1,7 +1,5 @@
 """Compare explanations with brute force over all subsets of constraints and all valid placements."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from dataclasses import replace

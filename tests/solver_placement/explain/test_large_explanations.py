@@ -1,7 +1,5 @@
 """Explanations on 1,200 nodes. With -s, the tests print their CPU time."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 

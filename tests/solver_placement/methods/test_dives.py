@@ -1,7 +1,5 @@
 """The search for large clusters, on small ones: never worse than the start, and never above the bound."""
 
-from __future__ import annotations
-
 import functools
 import importlib.util
 import random

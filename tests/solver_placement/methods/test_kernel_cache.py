@@ -1,7 +1,5 @@
 """Numba's cache only saves time: whatever is wrong with it, kernels work."""
 
-from __future__ import annotations
-
 import runpy
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The pricing knapsack against enumeration: every bound of the search rests on its bound."""
 
-from __future__ import annotations
-
 import itertools
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Every objective, with every rule and in every method, against every placement that the validator accepts."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Objectives one after the other, and nodes to launch, against every placement that the validator accepts."""
 
-from __future__ import annotations
-
 import itertools
 import threading
 import time

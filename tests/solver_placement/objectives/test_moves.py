@@ -1,7 +1,5 @@
 """Validation of moves, and the minimum number of moves."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

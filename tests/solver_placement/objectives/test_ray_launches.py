@@ -1,7 +1,5 @@
 """The questions on which Ray's autoscaler launches too much or refuses a gang, against their optima by brute force."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Check the small-scope results against the solver and against a fresh sample."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import json

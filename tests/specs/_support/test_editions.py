@@ -1,7 +1,5 @@
 """Specs with editions: one function with the parameters of all of them, of which each edition has its own."""
 
-from __future__ import annotations
-
 import enum
 import re
 

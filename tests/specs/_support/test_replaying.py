@@ -1,7 +1,5 @@
 """Tests ``replay``: coverage of all runs, excuses, and the shortest failing run."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Each slice abstracts its spec at small sizes, and steps that it does not allow are found."""
 
-from __future__ import annotations
-
 import importlib
 import itertools
 import re

@@ -1,7 +1,5 @@
 """Tests the autoscaled gang spec against its documented results, an independent model and its mutants."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Hierarchies of the Kubernetes reference, driven by random events, never leave the composite spec."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

@@ -1,7 +1,5 @@
 """What the reference page of the benchmark model says."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The Kubernetes reference, driven by random events, never leaves the kubernetes spec; faults of either are found."""
 
-from __future__ import annotations
-
 import pytest
 
 from gangproof.designs.drivers.reference.kubernetes import KubernetesDriver

@@ -1,7 +1,5 @@
 """Logs of the Kubernetes reference conform. An extra binding or a reverted condition diverges."""
 
-from __future__ import annotations
-
 import functools
 import json
 from datetime import datetime, timedelta

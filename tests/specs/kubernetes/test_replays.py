@@ -3,8 +3,6 @@
 The other direction, from the reference to the spec, is in the tests of the bindings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The specs of Kubernetes, coscheduling, Kueue and the autoscaled gang answer as their reference pages say."""
 
-from __future__ import annotations
-
 import csv
 import re
 from functools import cache

@@ -1,7 +1,5 @@
 """Tests the kueue spec's findings, their repairs, and larger scopes."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Volcano's reference against the spec of its error cache: what the cache refuses is refused in both."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 

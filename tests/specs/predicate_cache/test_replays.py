@@ -1,7 +1,5 @@
 """The reference replays every run of the predicate_cache spec."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Tests the predicate_cache spec: results, rules, its finding, and selectors."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

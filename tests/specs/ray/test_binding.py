@@ -1,7 +1,5 @@
 """Each loop of the reference autoscaler is allowed by the spec, in any environment."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

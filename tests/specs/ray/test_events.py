@@ -1,7 +1,5 @@
 """Tests the reader of event_AUTOSCALER.log. test_ray_real_log.py tests it on logs of the real Ray."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

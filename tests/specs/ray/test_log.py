@@ -1,7 +1,5 @@
 """Lines of Ray's instance manager: runs of the reference's autoscaler conform, and corrupted ones diverge."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import random

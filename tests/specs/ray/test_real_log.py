@@ -3,8 +3,6 @@
 Skipped without Ray. Run ``make peer-ray``, or set GANGPROOF_RAY to a Python that has it (GANGPROOF_RAY_SEED for 2.48).
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """The reference autoscaler replays every short run of both editions, apart from the declared excuses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

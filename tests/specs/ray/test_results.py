@@ -1,7 +1,5 @@
 """Tests the ray spec: results, findings, the transition table, and invalid sizes."""
 
-from __future__ import annotations
-
 import csv
 import re
 from pathlib import Path

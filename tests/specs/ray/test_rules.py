@@ -1,7 +1,5 @@
 """Ray's reference page lists every design rule and upstream bug."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

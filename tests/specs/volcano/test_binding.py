@@ -1,7 +1,5 @@
 """Every event and session step of Volcano's reference is a step of the spec, and the states agree."""
 
-from __future__ import annotations
-
 import pytest
 
 from gangproof.designs.drivers.reference.volcano import VolcanoDriver

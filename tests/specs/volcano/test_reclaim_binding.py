@@ -1,8 +1,6 @@
 """Volcano's preempt and reclaim: every run of the reference is one of the spec, every run of the spec is one of the
 reference, and a fault of either side is found."""
 
-from __future__ import annotations
-
 import copy
 import functools
 import random

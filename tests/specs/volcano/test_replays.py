@@ -1,7 +1,5 @@
 """The reference replays every run of the volcano spec."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

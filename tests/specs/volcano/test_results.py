@@ -1,7 +1,5 @@
 """Tests the volcano specs: results, the design's cases, exact shares, and findings."""
 
-from __future__ import annotations
-
 import ast
 import itertools
 import json

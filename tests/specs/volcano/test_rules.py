@@ -3,8 +3,6 @@
 The table and the docstrings must cite each other.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

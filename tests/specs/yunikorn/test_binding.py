@@ -1,7 +1,5 @@
 """Tests how the YuniKorn binding translates events."""
 
-from __future__ import annotations
-
 import pytest
 
 from reference.schedulers.yunikorn.events import Event, EventName

@@ -1,7 +1,5 @@
 """Dumps of the reference core conform, and one with wrong counters diverges at that place."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from random import Random

@@ -4,8 +4,6 @@ The spec allows more than the reference does, so that its properties hold for mo
 listed here with their conditions.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """An exhaustive walk with the spec finds each fault that is injected into the YuniKorn reference."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

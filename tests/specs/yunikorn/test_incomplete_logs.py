@@ -1,7 +1,5 @@
 """Healthy events of YuniKorn, as polling, paging, stopped streams and a full event channel leave them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

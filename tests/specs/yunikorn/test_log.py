@@ -1,7 +1,5 @@
 """Events of the reference core conform, corrupted ones diverge, and a violated property is reported."""
 
-from __future__ import annotations
-
 import functools
 import json
 from pathlib import Path

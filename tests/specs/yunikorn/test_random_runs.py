@@ -1,8 +1,6 @@
 """The YuniKorn reference, driven by random events, never leaves the yunikorn spec, and never breaks its own
 invariants."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

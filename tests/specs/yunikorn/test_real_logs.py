@@ -1,7 +1,5 @@
 """Logs of the real YuniKorn core conform, with the spec's parameters and without. Corrupted copies do not."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The reference replays every run of the design edition up to a depth, and faults of either side are found."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

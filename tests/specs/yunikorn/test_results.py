@@ -1,7 +1,5 @@
 """Tests the design edition of the yunikorn spec: results, findings, and invalid sizes."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from pathlib import Path

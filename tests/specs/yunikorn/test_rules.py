@@ -1,7 +1,5 @@
 """The design edition follows every rule of YuniKorn's design, or says why not."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

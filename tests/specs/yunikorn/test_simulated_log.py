@@ -1,7 +1,5 @@
 """Logs of a simulated YuniKorn are runs of its spec; a log that was tampered with is refused."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Every event in the log of a simulated YuniKorn is a step that the spec enables."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Drivers of the reference schedulers, for ``fuzz --spec NAME --driver reference``."""
 
-from __future__ import annotations
-
 import pkgutil
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """The steps that a driver reports."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from model.driving.vocabulary import DISABLED

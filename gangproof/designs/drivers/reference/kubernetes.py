@@ -1,7 +1,5 @@
 """Drives kube-scheduler's reference. The spec and the subject each propose events, which the other must allow."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from types import NotImplementedType
 

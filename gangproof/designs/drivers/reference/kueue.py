@@ -4,8 +4,6 @@ The spec serves a head that fits before any that must preempt, and lets victims 
 the first such head in the reference's order. Which workloads are the heads, their order and the victims are tested.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 

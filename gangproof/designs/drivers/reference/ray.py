@@ -6,8 +6,6 @@ give the failed row the other's instance and miss the error, whereas the spec fa
 names a request that no row waits for. Ray ignores it, so it is a lost order in the spec.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from types import NotImplementedType
 

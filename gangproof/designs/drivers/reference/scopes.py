@@ -4,8 +4,6 @@ A spec's defaults are small enough for a complete search, and leave many rules w
 resource request and no change of a quota. So further scopes vary every parameter that the driver supports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

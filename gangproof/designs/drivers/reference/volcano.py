@@ -1,7 +1,5 @@
 """Drives Volcano's reference through the specs of fair sharing and of the predicate cache."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

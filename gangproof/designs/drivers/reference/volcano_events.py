@@ -1,7 +1,5 @@
 """What may happen to Volcano's reference between two sessions."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 

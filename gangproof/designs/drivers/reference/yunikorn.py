@@ -13,8 +13,6 @@ After each event, the driver also reports the actions that the core cannot take.
 of them, which catches a core that does too little.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The evidence behind the answer of a comparison: every measure, the bounds, and the smallest case."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Lays out a comparison. In a terminal, the answer for one policy fits one screen, together with its warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The parts of an answer, and the words that they share."""
 
-from __future__ import annotations
-
 import shlex
 import textwrap
 from collections.abc import Iterator, Sequence

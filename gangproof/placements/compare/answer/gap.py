@@ -1,7 +1,5 @@
 """The gap between a policy and the optimum, in words and in JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from fractions import Fraction
 from typing import Final, TypedDict

@@ -1,7 +1,5 @@
 """The losses that better packing would avoid, in words."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

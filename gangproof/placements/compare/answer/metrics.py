@@ -1,7 +1,5 @@
 """The metrics of placements as tables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
 

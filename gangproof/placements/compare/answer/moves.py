@@ -1,7 +1,5 @@
 """The advised plan of moves, in words."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

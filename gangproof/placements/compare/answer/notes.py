@@ -1,7 +1,5 @@
 """What can change the answer of a comparison. A screen may shorten these notes, but never leaves one out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

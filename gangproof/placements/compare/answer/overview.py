@@ -1,7 +1,5 @@
 """The answer for several policies: first who loses what, and then each distinct loss once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

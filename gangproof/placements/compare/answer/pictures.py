@@ -4,8 +4,6 @@ The first picture shows what the answer says. If its "Why" is "tune went to node
 the picture has both nodes, and its second panel has tune on node-1. All pictures share one `Key`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A comparison has several measures. The answer has those that the choice of nodes
 the waiting ones. Only if there is no such loss does it turn to the next measure that has one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The decisions of a policy that lose, in words."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final

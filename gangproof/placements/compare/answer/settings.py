@@ -1,7 +1,5 @@
 """The placement setting that helps, or why none is advised, in words."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """What the running pods cost, in words."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The tables of a comparison: a row for each policy, and one for the optimum."""
 
-from __future__ import annotations
-
 import itertools
 import operator
 from collections.abc import Iterable, Iterator, Sequence

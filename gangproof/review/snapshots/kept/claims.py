@@ -1,7 +1,5 @@
 """What a snapshot keeps of the objects for storage and for DRA devices."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.review.snapshots.kept.metadata import METADATA, UNLABELLED_METADATA

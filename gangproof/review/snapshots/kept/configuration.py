@@ -1,7 +1,5 @@
 """What a snapshot keeps of the schedulers' configuration files."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from gangproof.review.snapshots.kept.placement import SELECTOR

@@ -1,7 +1,5 @@
 """What a snapshot keeps of Jobs and JobSets, and of the fields that other workloads have taken over from them."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from gangproof.review.snapshots.kept.metadata import METADATA

@@ -1,7 +1,5 @@
 """The rule for a whole object of each kind."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, Final
 

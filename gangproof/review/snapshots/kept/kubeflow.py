@@ -1,7 +1,5 @@
 """What a snapshot keeps of Kubeflow's training jobs, such as PyTorchJob and MPIJob, and of TrainJob."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, Final
 

@@ -16,8 +16,6 @@ and say how ``--anonymize`` replaces it. ``AMOUNTS`` maps resources to quantitie
 JSON within a text, and ``Selected`` asks a function for the rule of each key.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Any, Final

@@ -13,8 +13,6 @@ adds keys to a rule, and the rule of a list applies to each element.
 keys the user chooses, and ``each_of`` gives several keys the same rule.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.review.snapshots.rules import (

@@ -18,8 +18,6 @@ adds keys to a rule, and the rule of a list applies to each element.
 value is set, and ``AMOUNTS`` maps resources to quantities. ``each_of`` gives several keys the same rule.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, Final
 

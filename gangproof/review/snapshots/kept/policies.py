@@ -3,8 +3,6 @@
 Their expressions, messages and parameters are never kept.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.review.snapshots.kept.placement import SELECTOR

@@ -18,8 +18,6 @@ adds keys to a rule, and the rule of a list applies to each element.
 ``Map`` has a rule for keys and one for values. ``each_of`` gives several keys the same rule.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.review.snapshots.kept.jobs import DISRUPTION_MODE, GANG_CONSTRAINTS, GANG_POLICY, NETWORK_TOPOLOGY

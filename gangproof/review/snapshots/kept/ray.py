@@ -1,7 +1,5 @@
 """What a snapshot keeps of KubeRay's workloads."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.review.snapshots.kept.jobs import LIFE_CYCLE

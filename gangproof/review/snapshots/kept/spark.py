@@ -3,8 +3,6 @@
 Its ``sparkConf`` is a flat mapping that often has credentials, so only the settings that match a pattern here are kept.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

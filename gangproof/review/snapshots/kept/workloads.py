@@ -18,8 +18,6 @@ adds keys to a rule, and the rule of a list applies to each element.
 that ``--anonymize`` may replace. ``TEMPLATE`` is the rule for a pod template, and ``CLAIM`` for a volume claim.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from gangproof.review.snapshots.kept import jobs, kubeflow, ray, spark

@@ -1,7 +1,5 @@
 """Remedies for Kueue: which ones each cause suggests, and in which order. The modules build them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial

@@ -1,7 +1,5 @@
 """Remedies for queues that admit nothing, and for Workloads that are not active."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Finds the Kueue objects that one problem is about."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 from typing import Any

@@ -1,7 +1,5 @@
 """Remedies for Workloads that have quota but no nodes: topologies, and the labels and taints of flavors."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

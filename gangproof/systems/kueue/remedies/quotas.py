@@ -1,7 +1,5 @@
 """Remedies that change the quotas of ClusterQueues, and how they share them."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace

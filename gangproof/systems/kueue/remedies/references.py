@@ -1,7 +1,5 @@
 """Remedies for names of queues, flavors, topologies and priority classes that do not exist."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Remedies for YuniKorn. The loader applies the admission controller's rules to a changed queues.yaml."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial

@@ -1,7 +1,5 @@
 """Remedies in the annotations of a workload: its task groups and its gang style."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

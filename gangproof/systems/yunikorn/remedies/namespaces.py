@@ -1,7 +1,5 @@
 """Remedies in the annotations of a namespace, which limit its dynamic queue."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Remedies for applications that YuniKorn rejects: missing queues, access and sort policy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

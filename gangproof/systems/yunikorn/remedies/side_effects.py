@@ -1,7 +1,5 @@
 """The harm that a change does to what YuniKorn keeps only in memory, and that no snapshot shows."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 

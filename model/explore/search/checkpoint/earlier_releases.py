@@ -24,8 +24,6 @@ says too little:
 Both take about as long as the stored search did, so today's files are spared them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 

@@ -13,8 +13,6 @@ The header can thus be trusted without reading gigabytes of states. A search div
 sizes are lists with one entry for each shard. Users have stored these files, so the names in the header are fixed.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import sys

@@ -5,8 +5,6 @@ parameters and a digest. `mismatch` refuses another spec, other parameters, a ch
 setting, and another layout of states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

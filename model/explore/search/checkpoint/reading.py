@@ -9,8 +9,6 @@ then their checksum. A search divides its states among *shards*, each with a has
 4. It makes up for what the file of an earlier release lacks.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from pathlib import Path

@@ -9,8 +9,6 @@ A search may be killed while it writes gigabytes, and two searches may be given 
 A killed run leaves its ``.part`` file behind, and the next `write` deletes it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import glob
 import hashlib

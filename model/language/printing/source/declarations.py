@@ -7,8 +7,6 @@
 Stored files have hashes of this text, so no character of it may change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from model.language.machine.machine import Machine

@@ -6,8 +6,6 @@ files have hashes of this text, so no character of it may change.
 A *symbol*, such as ``j``, is a parameter or a bound variable. Each method takes the ``scope``, which has their names.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable
 from typing import Any

@@ -6,8 +6,6 @@ In printed source one would hide the other. So the later one gets a number: ``fi
 Stored files have hashes of that source, so neither these rules nor the order in which names are given may change.
 """
 
-from __future__ import annotations
-
 import enum
 import keyword
 from collections.abc import Iterable, Iterator

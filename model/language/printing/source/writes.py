@@ -18,8 +18,6 @@ same variable. Such a read is *hoisted*: it is printed earlier, and saved. So a 
 Stored files have hashes of this text, so no character of it may change.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 

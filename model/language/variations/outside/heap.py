@@ -1,7 +1,5 @@
 """`Heap`: the set of things that each place may hold. The sets only grow, so reading the code again comes to an end."""
 
-from __future__ import annotations
-
 import inspect
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Mapping

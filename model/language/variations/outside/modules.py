@@ -3,8 +3,6 @@
 If a spec reads ``LIMIT``, then ``base = room(2)`` and ``LIMIT = base + 1`` matter, but ``print(room(3))`` does not.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import copy

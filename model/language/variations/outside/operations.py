@@ -1,7 +1,5 @@
 """The bytecode of CPython 3.14 and 3.15 without its stack: each operation names those that give it its inputs."""
 
-from __future__ import annotations
-
 import builtins
 import dis
 import enum

@@ -1,7 +1,5 @@
 """`Reader`: applies the operations of a spec's code to sets of things, until no set grows."""
 
-from __future__ import annotations
-
 import builtins
 import inspect
 import sys

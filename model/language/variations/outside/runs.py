@@ -1,7 +1,5 @@
 """`Run`: the calls of a function from one place, and what they may do."""
 
-from __future__ import annotations
-
 import ast
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """What a name may hold: an object that exists now, or all objects that one operation has made."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections import ChainMap, deque

@@ -4,8 +4,6 @@ After ``pods[j] += 1``, the total is ``sum(pods[k] + (1 if k == j else 0) for k)
 second has one term that is not 0, so the total is ``counter + 1``, where the counter is that of the total before.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The deductions of a liveness proof as entries of the file. The entry of each rule is followed by its details."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

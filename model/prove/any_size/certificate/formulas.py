@@ -1,7 +1,5 @@
 """Terms of first-order logic with integers and finite sums. The constructors fold constants."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

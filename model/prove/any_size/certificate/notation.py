@@ -1,7 +1,5 @@
 """Prints a lemma in the syntax of Python, and reads it back. The text is only parsed, never evaluated."""
 
-from __future__ import annotations
-
 import ast
 import enum
 import keyword

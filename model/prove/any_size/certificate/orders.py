@@ -3,8 +3,6 @@
 In each function, ``env`` has the terms of the other elements that the order depends on.
 """
 
-from __future__ import annotations
-
 from model.language import Expr, Sort
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Inexpressible, Term

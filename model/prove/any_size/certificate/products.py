@@ -4,8 +4,6 @@ A query is `multiplied_out`, gets some `laws_of_products`, and then has an unint
 multiplication. If it is unsatisfiable whatever that function is, it is so with multiplication too.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -4,8 +4,6 @@ A fair run that violates the claim has a tail in which it waits for ever. Each d
 tail, and adds a fact about the rest. Sorts are finite, so one cut serves all elements.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 

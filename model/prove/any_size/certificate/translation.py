@@ -3,8 +3,6 @@
 A state is a way to read a cell. The state after a step reads it as a term about the state before.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

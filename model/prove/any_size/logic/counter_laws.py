@@ -16,8 +16,6 @@ condition, under which the laws are stated. `ground` adds one further law: a sum
 `ghost` builds a sum as an expression of the spec, and `named_elements` explains generations.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Mapping, Sequence

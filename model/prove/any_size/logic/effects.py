@@ -3,8 +3,6 @@
 Initialisation is modelled as a step that overwrites an arbitrary state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Final

@@ -18,8 +18,6 @@ values. An *end* is a bound of a variable's range. A proof must prove an end to 
 *switch*: a boolean that a query may assume.
 """
 
-from __future__ import annotations
-
 import itertools
 import operator
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Integer expressions as linear combinations of reads, sums and nonlinear terms."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 

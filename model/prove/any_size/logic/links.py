@@ -5,8 +5,6 @@ So ``limit[queue_of[j]]`` becomes a sum over all queues q of ``limit[q] if queue
 its body at one queue, the *image* of ``j``. A condition such as ``queue_of[j, q] == 1`` is a *link*.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Symbol

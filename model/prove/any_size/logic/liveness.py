@@ -18,8 +18,6 @@ A run cannot go on through a step that leaves a range, although fairness may dem
 include every end that is known. At an unknown end, the claim is about a variable without that bound.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 

@@ -14,8 +14,6 @@ A *sort* is a kind of element, such as ``Job``. A `Symbol` is a bound variable o
 a unique ``uid``. A `Formula` is a z3 term, and `Signature` makes those that all queries on one spec share.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple

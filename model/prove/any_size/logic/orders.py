@@ -7,8 +7,6 @@ For example, let a precede b if ``priority[a] > priority[b]``. To show that no g
 that does, and assume that none of a higher priority does. It is then the gang that `is_argmax` lets start.
 """
 
-from __future__ import annotations
-
 from model.language import Expr, Quantified, Sort
 from model.language.terms.types import BOOL
 from model.language.terms.walking import free_symbols

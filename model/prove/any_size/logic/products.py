@@ -9,8 +9,6 @@ These laws are true of multiplication, so a proof with them is sound. If they ar
 what the functions are.
 """
 
-from __future__ import annotations
-
 import functools
 import operator
 from collections.abc import Iterable

@@ -14,8 +14,6 @@ Sorts are finite, so what holds in a tail for each element holds in one tail for
 must include every known end of a range.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal

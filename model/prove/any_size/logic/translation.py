@@ -1,7 +1,5 @@
 """A machine as the steps and obligations of a proof by induction, and the check that every proof must pass."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Sequence
 from typing import Final

@@ -7,8 +7,6 @@ only that one. `ground` turns each instance into a clause.
 An `Expr` is an expression of the spec, and a `Formula` is a z3 term. `named_elements` explains generations.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

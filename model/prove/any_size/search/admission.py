@@ -5,8 +5,6 @@ count twice. What lasts is ``phase[j] == ADMITTED implies used + size[j] - held[
 several gangs at once must count what they lack in its guard, and `Relations.limits` takes the lemma from there.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Iterator, Sequence

@@ -7,8 +7,6 @@ So no try starves the others, and no new lemmas are guessed once the budget is s
 Work does not depend on the clock, so the same input gives the same answer. Its unit is z3's resource unit.
 """
 
-from __future__ import annotations
-
 import contextlib
 import contextvars
 import math

@@ -14,8 +14,6 @@ expression is about, such as ``(j, k)``, and a *sort* is a kind of element, such
 like build expressions, and `name_of` and `key_of` give equal texts for equal ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 
 from model.language import Expr, Quantified, Read, Update

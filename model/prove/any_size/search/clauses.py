@@ -4,8 +4,6 @@ A literal is a condition or its negation: number 2i is condition i, and 2i + 1 i
 literals that no sampled state satisfies. It becomes a lemma unless it follows from the earlier ones.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator

@@ -4,8 +4,6 @@
 fires then no gang runs, so `finish` never fires either.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from collections.abc import Iterator

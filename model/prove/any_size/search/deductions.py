@@ -4,8 +4,6 @@ A guess is likely if none of the steps that are left refutes it, and useful if i
 no step takes a gang out of DONE. So that phase settles, which rules out the steps of `finish`.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator

@@ -1,7 +1,5 @@
 """Finds out whether a proof fails only for want of a built-in property, and then names the variable and the action."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ that false of j, so the guess is about each other k. If random runs keep it in t
 ``phase[j] == ADMITTED implies phase[k] != ADMITTED``. A flag that is set and a timer that is started are phases too.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator, Sequence
 

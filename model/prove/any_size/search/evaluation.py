@@ -5,8 +5,6 @@ outer. Here each quantifier is evaluated once for each value of the symbols that
 all states, such as an entry of a map, stays one number, and so spares the operand that it makes irrelevant.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping
 from typing import Any, Final

@@ -13,8 +13,6 @@ that its ``claim`` names, or a guess if that is None. Work under ``tries.aside()
 when its share of the budget is spent.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ The state need not be reachable, or even consistent, because quantifiers are ins
 numbers are a hint at the sizes and values that a real counterexample needs.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence

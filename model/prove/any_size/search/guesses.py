@@ -1,7 +1,5 @@
 """Lemmas for a spec of any shape: relations and clauses over its own phrases that hold in random runs."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """What the search for a proof has tried so far. `induction` adds to it, and `explanation` reads it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from model.prove.any_size.search.progress import ProgressSearch

@@ -1,7 +1,5 @@
 """The numbers, conditions and orders of which deductions about a tail are made. All come from the spec's own text."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Why a proof of deadlock freedom or liveness has failed, and what the user can write."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ The head of a queue, `is_argmax` and `first` all say that no rival beats the cho
 The part that mentions j is the order, and the rest says who is a candidate.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

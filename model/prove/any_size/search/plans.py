@@ -1,7 +1,5 @@
 """Plans the deductions of `logic.tails` without a solver: it adds likely guesses until no sample step is left."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A fault that the small instances lack has a threshold. The counterexample to ind
 usually a number that the spec itself mentions, as in ``held >= 4``. `draws` covers the rest.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Tests a stated rank on sample states, to show the user a state or a step in which it is wrong."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 import numpy as np

@@ -5,8 +5,6 @@ level is twice the waiting gangs plus the running ones: `start` and `finish` low
 second level then has only `take` to account for, and is the number of slots that the gangs lack.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ The logic knows only some laws of sums and instantiates quantifiers for a few el
 no state at all, and then no auxiliary invariant excludes it. Here every cell has a value, and every sum is computed.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ Equations are the linear dependencies among the columns of the sampled states, s
 exactly, such as ``current == j implies used + need[j] - held[j] <= quota``, and what remains of each guard.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

@@ -5,8 +5,6 @@ A guess such as ``held[j] <= need[j]`` is about any job ``j``. Its *scope* is th
 choice of elements for the scope.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

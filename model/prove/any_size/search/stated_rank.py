@@ -7,8 +7,6 @@ the first alone. Then no run is endless.
 The rank is first tested on sample states, which is cheap and shows a real fault. Only then is it proved.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final

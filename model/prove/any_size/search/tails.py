@@ -1,7 +1,5 @@
 """Proves the deductions of a plan one by one, and plans again without one that fails."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -10,8 +10,6 @@ one that holds a bool. An *open* parameter is one whose every value the proof co
 like build expressions, and the case TRUE means "always".
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """The steps that an action takes from sample states."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

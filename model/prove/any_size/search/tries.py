@@ -1,7 +1,5 @@
 """Makes the tries of a run within its budget, and returns to those that it has given up."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence

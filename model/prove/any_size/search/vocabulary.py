@@ -11,8 +11,6 @@ expressions, `ghost` builds a sum, and `key_of` is equal for equal expressions. 
 integer factors.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 from typing import Final

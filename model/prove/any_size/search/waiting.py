@@ -4,8 +4,6 @@ For "an accepted gang completes", it is that the gang is neither new nor rejecte
 gang that has not completed, so the proof must know that an accepted one never gets there.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Sequence
 

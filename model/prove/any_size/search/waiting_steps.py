@@ -4,8 +4,6 @@ A set of steps is an array of `Bits` along its last axis. A set that depends on 
 their symbols, so ``falls & holds`` means the same elements in both. A state counts as a step of no action.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

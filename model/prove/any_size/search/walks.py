@@ -5,8 +5,6 @@ that the proof leaves open, so these runs draw all of them at random. Hundreds o
 the last axis of each array.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final

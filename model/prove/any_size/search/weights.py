@@ -5,8 +5,6 @@ job may have one of each, which explains it. The next weights must not make that
 job can have more pods than reservations, so with these weights the law refutes the model.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Sequence

@@ -5,8 +5,6 @@ compares an amount with a number other than 0, and lemmas about the state alone 
 parameter. Whenever the samples may mislead the learner, the set in question is explored too.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Iterator, Sequence
 from typing import Final

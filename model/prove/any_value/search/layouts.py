@@ -4,8 +4,6 @@ For ``cpu=3,2,1 queue=0,1,1 quota=4,4``, the first has ``cpu`` and ``quota`` ope
 queues, with ``queue=0,1,1,2``. The third has three jobs again, in any of the two queues.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator
 from dataclasses import replace

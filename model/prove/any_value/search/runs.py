@@ -4,8 +4,6 @@ The compiled explorer packs each cell into the bits of its range, and an open nu
 of an open program are searched here, many at once: a state is a row of integers, whose last ones are its set.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Explores some sets of an open program. Their states suggest lemmas, and their runs may violate a claim."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final

@@ -2,8 +2,6 @@
 
 # float: timeouts and the upscaling speed decide no capacity
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """The instance manager's records and update events. Times are in milliseconds."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from reference.schedulers.ray.node import TerminationCause

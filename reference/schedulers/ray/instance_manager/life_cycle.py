@@ -3,8 +3,6 @@
 The table follows Ray's ``InstanceUtil.get_valid_transitions``, without the unreachable UNKNOWN.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Mapping
 from types import MappingProxyType

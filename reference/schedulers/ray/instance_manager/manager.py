@@ -1,7 +1,5 @@
 """The table of instances, which validates updates and notifies subscribers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Protocol

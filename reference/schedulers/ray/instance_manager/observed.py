@@ -1,7 +1,5 @@
 """The inputs of a loop: the cloud, the GCS and the subscribers' errors."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum

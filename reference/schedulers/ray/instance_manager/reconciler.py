@@ -3,8 +3,6 @@
 Each phase applies its updates before the next starts. An error ends the loop, and keeps the earlier updates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Protocol
 

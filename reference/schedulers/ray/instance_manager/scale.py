@@ -1,7 +1,5 @@
 """Builds the scheduler's request, and turns its reply into instance updates."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from reference.schedulers.ray.edition import Edition

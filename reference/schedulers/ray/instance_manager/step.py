@@ -2,8 +2,6 @@
 
 # float: the upscaling speed limits how fast a cluster grows, and decides no capacity
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 

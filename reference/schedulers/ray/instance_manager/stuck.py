@@ -1,7 +1,5 @@
 """Handles instances that are stuck in a status."""
 
-from __future__ import annotations
-
 from reference.schedulers.ray.edition import Edition
 from reference.schedulers.ray.instance_manager.config import ReconcileConfig
 from reference.schedulers.ray.instance_manager.instance import InstanceUpdateEvent, ManagedInstance

@@ -2,8 +2,6 @@
 
 # float: availabilities are scores that break ties between node types
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, Protocol

@@ -3,8 +3,6 @@
 Each phase returns the events to apply before the next one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """The actions by name. A session runs them in the configured order."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
 from typing import Final

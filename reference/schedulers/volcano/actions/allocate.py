@@ -4,8 +4,6 @@ A job gets minAvailable first, and one more task in each later turn. The stateme
 discarded. If the job is only pipelined, the statement stays open and holds its resources until the session closes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """backfill: place best-effort tasks, by queue and job."""
 
-from __future__ import annotations
-
 from reference.cluster import ReasonCode
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
 from reference.schedulers.volcano.api import Failure, PodGroupPhase, TaskStatus

@@ -1,7 +1,5 @@
 """enqueue: PodGroups that their queue accepts become Inqueue. The others stay Pending and get no resources."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from reference.cluster import Reason, ReasonCode, Resources

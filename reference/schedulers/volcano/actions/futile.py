@@ -1,7 +1,5 @@
 """Finds the jobs whose turn in allocate is sure to be discarded. Such a turn changes only the job's reason."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from reference.cluster import Resources, total

@@ -1,7 +1,5 @@
 """preempt: a starving job evicts tasks of other jobs in its queue, and then its own tasks of lower priority."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial

@@ -4,8 +4,6 @@ As upstream, a node without tasks of other queues is skipped even if it is free,
 the evictions: a task can reclaim a node that its anti-affinity forbids.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterable
 from functools import cached_property, partial
 

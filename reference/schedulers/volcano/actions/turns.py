@@ -1,7 +1,5 @@
 """The order in which queues, namespaces and jobs take turns."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterable
 

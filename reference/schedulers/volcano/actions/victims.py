@@ -1,7 +1,5 @@
 """The steps that preempt and reclaim share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The plugins by name. Each session creates new instances of those in its tiers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final

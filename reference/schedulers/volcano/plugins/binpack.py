@@ -1,8 +1,6 @@
 """binpack: prefer the node that is fullest with the task."""
 # float: upstream's scores are floats; they only order nodes that fit
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """conformance: never evict critical pods."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

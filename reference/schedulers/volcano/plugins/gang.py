@@ -1,7 +1,5 @@
 """gang: a job starts with minAvailable tasks or not at all, and evictions never take it below that."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.schedulers.volcano.api import Job, Task, TaskStatus

@@ -4,8 +4,6 @@ A queue that cannot grow is saturated, and comes last. This follows the plugin's
 fail, so the scenarios use the values that its authors state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from fractions import Fraction
 

@@ -1,7 +1,5 @@
 """nodeorder: kube-scheduler's score plugins, with Volcano's weights. Image locality is not modelled."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 from typing import Final

@@ -3,8 +3,6 @@
 As upstream, each node's candidates are checked against the whole budget, and other tiers can still choose them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster.neighbours import has_no_labels

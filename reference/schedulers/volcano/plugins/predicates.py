@@ -3,8 +3,6 @@
 This plugin also enables ``NodeChooser.pre_predicate``: pod affinity, topology spread and host ports.
 """
 
-from __future__ import annotations
-
 from reference.schedulers.volcano.api import Task
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.plugins.plugin import Plugin

@@ -1,7 +1,5 @@
 """priority: orders jobs and tasks by priority, and allows preempting only lower priorities."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.schedulers.volcano.api import Job, Task

@@ -5,8 +5,6 @@ its queue's share exactly is therefore refused in some clusters, in every sessio
 """
 
 # float: Volcano decides with doubles; the result is an integer limit
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 

@@ -6,8 +6,6 @@ queue has its guarantee and the rest goes to the uncapped queues, so the loop's 
 round for each cap.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction

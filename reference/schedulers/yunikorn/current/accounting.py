@@ -14,8 +14,6 @@ frees room raises it. ``shortcuts.victim_searches`` has the possible victims of 
 *Upstream*, the real YuniKorn, leaks a pod or resources in a few cases. Here the totals stay correct.
 """
 
-from __future__ import annotations
-
 from reference.cluster import NOTHING, Resources
 from reference.schedulers.yunikorn.current import waiting_asks
 from reference.schedulers.yunikorn.current.application import (

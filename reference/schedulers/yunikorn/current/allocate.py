@@ -4,8 +4,6 @@ Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application.go (
 pkg/scheduler/partition.go (UpdateAllocation).
 """
 
-from __future__ import annotations
-
 from reference.schedulers.yunikorn.current import accounting, life_cycle, waiting_asks
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState

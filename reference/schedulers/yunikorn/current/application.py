@@ -4,8 +4,6 @@ As upstream, one object is first the ask and then the allocation. ``PlaceholderD
 for a placeholder. ``partition_state.py`` does the accounting for nodes, queues and users.
 """
 
-from __future__ import annotations
-
 import bisect
 import enum
 from dataclasses import dataclass, field

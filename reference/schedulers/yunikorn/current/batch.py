@@ -3,8 +3,6 @@
 No pod finishes, and an evicted pod is not created again.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Final

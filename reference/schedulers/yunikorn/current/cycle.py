@@ -7,8 +7,6 @@ applications are allocated one by one.
 The back-off for unschedulable asks is not modelled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from reference.cluster import Resources, SortPolicy

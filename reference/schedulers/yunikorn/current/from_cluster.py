@@ -1,7 +1,5 @@
 """A partition with the queues of a cluster and the usage of its running pods."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import fields

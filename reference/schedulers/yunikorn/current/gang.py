@@ -4,8 +4,6 @@ A gang in a snapshot may have some pods bound already. If it needs 4 workers and
 placeholder, then 2 are left to place, ``needed`` is 4, and ``real_pods`` is 3: those 2, and one for the placeholder.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace

@@ -7,8 +7,6 @@ cause, such as "placeholder timeout: 3 of 4 reserved; " followed by why the four
 ``gang.rejected``, ``timed_out`` and ``preempted`` are each a reason, or None if that has not happened.
 """
 
-from __future__ import annotations
-
 from reference.cluster.reasons import Reason, clauses
 from reference.framework.reasons import reworded
 from reference.schedulers.yunikorn.current.gang import Gang

@@ -10,8 +10,6 @@ The pods of a snapshot are *recovered*: reported to the core with the node that 
 cycles and the clock. A test compares this shim with the full state machine in shim/shim.py.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Sequence

@@ -22,8 +22,6 @@ The base class in gang_shim.py has ``submit``, and these members that are used h
 Besides whole runs, a caller can make single decisions out of turn, to explore other orders than the core's own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from operator import attrgetter
 from typing import Final

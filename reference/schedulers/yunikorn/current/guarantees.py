@@ -7,8 +7,6 @@ victims of one GPU it is 0, so that a third is safe. The real queues do not chan
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go.
 """
 
-from __future__ import annotations
-
 from reference.cluster import Resources
 from reference.schedulers.yunikorn.current.queue import QueueState
 

@@ -4,8 +4,6 @@ Upstream checks some of them periodically (pkg/scheduler/health_checker.go). Her
 parked on another node than its placeholder.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 

@@ -8,8 +8,6 @@ The *shim* is the part of YuniKorn that talks to Kubernetes, and is told of each
 YuniKorn. Cycles skip the pods that have failed until ``progress.epoch`` grows, so whatever frees a slot raises it.
 """
 
-from __future__ import annotations
-
 from reference.schedulers.yunikorn.current import accounting, waiting_asks
 from reference.schedulers.yunikorn.current.application import (
     COMPLETING_TIMEOUT_MS,

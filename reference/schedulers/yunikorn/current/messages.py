@@ -4,8 +4,6 @@ Source: apache/yunikorn-scheduler-interface at 2858f4d0, si.proto. Times are mil
 messages wait in ``Partition.outbox``.
 """
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

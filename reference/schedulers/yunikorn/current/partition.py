@@ -4,8 +4,6 @@ Source: apache/yunikorn-core at be3bb487 (2026-07-02), pkg/scheduler/partition.g
 impossible event, such as the release of an unknown allocation, is ignored or rejected with a message to the shim.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reference.cluster import Node

@@ -11,8 +11,6 @@ This file has the data, and the few updates that concern the whole partition: me
 configuration. Asks are changed in waiting_asks.py, allocations in accounting.py, and applications in life_cycle.py.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 

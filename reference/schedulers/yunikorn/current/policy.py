@@ -1,7 +1,5 @@
 """Current YuniKorn's entry in the policy registry."""
 
-from __future__ import annotations
-
 from reference.framework import Policy
 from reference.schedulers.yunikorn.current import batch
 

@@ -16,8 +16,6 @@ and any member of a running gang can be a victim.
 *Upstream* is the source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go.
 """
 
-from __future__ import annotations
-
 from typing import Final, cast
 
 from reference.schedulers.yunikorn.current import accounting

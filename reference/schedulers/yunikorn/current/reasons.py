@@ -1,7 +1,5 @@
 """Why an application of the current core waits."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

@@ -10,8 +10,6 @@ differs where upstream crashes or corrupts its accounting:
 - A placeholder that is replaced when its node is removed is deducted. Upstream's placeholder count keeps it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from reference.schedulers.yunikorn.current import accounting, life_cycle, waiting_asks

@@ -5,8 +5,6 @@ tryReservedAllocate) and required_node_preemptor.go. An ask that fits nowhere re
 with a required node may evict pods there, placeholders included, unless they have a higher priority.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from reference.cluster import NOTHING, Resources

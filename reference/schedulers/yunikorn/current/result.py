@@ -1,7 +1,5 @@
 """The result of one scheduling cycle."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The checks that a request must pass: headroom, maxapplications, predicates and node reservations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from reference.cluster import Resources

@@ -4,8 +4,6 @@ The *core* is the part of YuniKorn that decides, and the *shim* (gang_shim.py) i
 pods. A *placeholder* is a dummy pod that holds room for a member of a gang. Times are milliseconds on the core's clock.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Container, Iterator
 from dataclasses import dataclass, field

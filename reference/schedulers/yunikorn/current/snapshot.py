@@ -3,8 +3,6 @@
 Time 0 is the latest timestamp in the snapshot. Bound pods are recovered, and every pending pod is asked for at time 0.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace

@@ -4,8 +4,6 @@ Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application_stat
 is refused, which upstream only logs.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """The log of a run of `Gangs`: what happened to each gang, step by step."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from typing import ClassVar, Final

@@ -4,8 +4,6 @@ Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application.go (
 timeoutStateTimer) and pkg/common/utils.go (the timeout after a restart).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from reference.cluster import GangStyle

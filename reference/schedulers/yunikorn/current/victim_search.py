@@ -18,8 +18,6 @@ and 1 that it gains them. An ``Obstacle`` is the reason why an attempt has faile
 *Upstream* is the source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go and predicates.go.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property

@@ -9,8 +9,6 @@ That number is the *ceiling* of root.b. A *priority fence* hides the priorities 
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/queue.go (FindEligiblePreemptionVictims).
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Hashable, Iterator

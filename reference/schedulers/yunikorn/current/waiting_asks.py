@@ -8,8 +8,6 @@ An ask that finds no room may *reserve* a node, which keeps other asks off it. A
 both while it is an ask and once it has a node. A *placeholder* is a pod that holds room for a member of a gang.
 """
 
-from __future__ import annotations
-
 from reference.schedulers.yunikorn.current.application import (
     Application,
     Request,

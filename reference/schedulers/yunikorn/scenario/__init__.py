@@ -12,8 +12,6 @@ true``, or state that it releases nothing. ``created`` stands for upstream's cre
 steps.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

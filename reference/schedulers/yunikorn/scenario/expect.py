@@ -9,8 +9,6 @@
 - ``released_marks``: the allocations that the shim was asked to release.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 

@@ -10,8 +10,6 @@
 and ``bound`` (counts by application), and ``orphans``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from reference.cluster import GangStyle, Resources, TaskGroup

@@ -5,8 +5,6 @@ decision. The lines name no instance, and everything between two decisions is un
 not launch, such as KubeRay's initial replicas, have no "Adding" line.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Infers the sizes of the spec for both of Ray's log formats."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

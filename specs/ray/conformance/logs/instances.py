@@ -5,8 +5,6 @@ appear twice, once per log handler. Ray logs a change before validating it and a
 of a failed loop are a gap. The spec has no head node, so the instances that the first loop adopts are omitted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

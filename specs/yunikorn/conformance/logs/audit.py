@@ -5,8 +5,6 @@ stay within the capacities and maxima that the log states. Rules that need a his
 nodes whose first record is in the log.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

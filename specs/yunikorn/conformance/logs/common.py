@@ -1,7 +1,5 @@
 """Shared by the readers of events and dumps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final

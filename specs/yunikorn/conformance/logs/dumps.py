@@ -5,8 +5,6 @@ must reach the rest of the dump: asks, allocations, task group counters and, in 
 root queue. A dump does not show pending releases, timers or the shim, so those are unconstrained.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections import Counter

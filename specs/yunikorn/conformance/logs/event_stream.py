@@ -3,8 +3,6 @@
 The numbers are those of EventRecord in the scheduler interface.
 """
 
-from __future__ import annotations
-
 import enum
 import json
 import re

@@ -4,8 +4,6 @@ Events do not mark placeholders. The shim holds back real pods, so the asks befo
 its placeholders. A pod's node comes from the node's own record. A replacement on the same node has no such record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -3,8 +3,6 @@
 Capacities and quotas are inferred so that they never bind: the audit checks them in the log's own units.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

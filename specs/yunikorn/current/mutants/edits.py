@@ -1,7 +1,5 @@
 """Edits that several mutants share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Bugs in the application life cycle: running, completing, resuming and failing."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from model.language import Expr, Machine, Op, Operand, ite, require

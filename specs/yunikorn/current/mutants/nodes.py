@@ -5,8 +5,6 @@ the property that must catch it, and the edits that put it into the spec. The fu
 each returns a faulty action, or turns a right guard into a faulty one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

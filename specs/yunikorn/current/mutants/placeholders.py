@@ -1,7 +1,5 @@
 """Bugs in placeholder replacement, release, confirmation, preemption and counters."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Seeded faults: an invalid transition from each state, and one for each property that no upstream bug violates."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from typing import Final

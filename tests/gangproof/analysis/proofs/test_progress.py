@@ -1,7 +1,5 @@
 """The proofs against exhaustive searches that share no code with them."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

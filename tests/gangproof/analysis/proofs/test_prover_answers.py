@@ -1,7 +1,5 @@
 """What the proofs decide, how far a doubt reaches, and what a limit does to them."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The proofs against random runs of clusters that are too large for an exhaustive search."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

@@ -3,8 +3,6 @@
 ``make test-external`` also validates each report against the published schemas, and the workflow by actionlint.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The manifests of the findings are readable, and `review` reports the faults that the cluster model covers."""
 
-from __future__ import annotations
-
 import re
 import shutil
 

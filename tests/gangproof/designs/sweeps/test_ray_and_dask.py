@@ -1,7 +1,5 @@
 """Sweeps on real Ray and Dask clusters on this machine. ``make test-external`` installs both and runs these tests."""
 
-from __future__ import annotations
-
 import ipaddress
 import json
 import os

@@ -1,7 +1,5 @@
 """Sweeps on local processes: each point is what `check` says, and a kept result is reused only while it is true."""
 
-from __future__ import annotations
-
 import csv
 import shutil
 import sys

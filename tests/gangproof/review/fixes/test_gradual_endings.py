@@ -1,7 +1,5 @@
 """A small service can take what the first pod of an ending job frees, and a larger gang then waits for ever."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.gangproof.review.fixes.test_operator_rules import outlooks

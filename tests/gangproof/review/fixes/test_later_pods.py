@@ -1,7 +1,5 @@
 """A service can take the node of a Job's succeeded pod. The Job then keeps its quota for ever."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.gangproof.review.fixes.test_operator_rules import outlooks

@@ -1,7 +1,5 @@
 """training-operator may miss a lost pod, and KubeRay may leave a PodGroup behind."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

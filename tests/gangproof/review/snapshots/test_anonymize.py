@@ -1,7 +1,5 @@
 """`--anonymize` changes the names and nothing else."""
 
-from __future__ import annotations
-
 import copy
 import json
 import re

@@ -1,7 +1,5 @@
 """The keep-list holds every field that a reader uses, and no secret gets past it."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

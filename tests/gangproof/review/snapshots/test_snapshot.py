@@ -1,7 +1,5 @@
 """`gangproof snapshot` with a fake kubectl."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

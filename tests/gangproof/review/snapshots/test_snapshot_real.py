@@ -1,7 +1,5 @@
 """`gangproof snapshot` with the real kubectl and a real API server on loopback: `make test-external ONLY=snapshot`."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

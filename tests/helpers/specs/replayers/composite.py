@@ -1,7 +1,5 @@
 """Replays the runs of the composite spec on the reference scheduler."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from typing import ClassVar
 

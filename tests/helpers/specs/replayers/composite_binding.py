@@ -9,8 +9,6 @@ spec scores placements by pod count only, so PlacementBinPacking has weight 0.
 blocks or racks by name, and the spec allows any order.
 """
 
-from __future__ import annotations
-
 import copy
 from collections import Counter
 from collections.abc import Mapping

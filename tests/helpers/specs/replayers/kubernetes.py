@@ -5,8 +5,6 @@ cycle is compared with the scheduler's current decision, and applied when the cy
 at once, ahead of the spec.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Drives the reference scheduler along the runs of the spec `predicate_cache`."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace

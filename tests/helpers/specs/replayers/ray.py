@@ -8,8 +8,6 @@ and phase, and no others. A new instance's row stays undecided until a step dete
 Only each row's own sequence of changes is compared, not the order between rows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar, Final

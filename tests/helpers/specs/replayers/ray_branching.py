@@ -1,7 +1,5 @@
 """A copyable `World` that enumerates every possible next loop."""
 
-from __future__ import annotations
-
 import copy
 import itertools
 from collections.abc import Hashable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ deterministic and the spec is not, the binding excuses the step for a declared r
 covers one step, never a whole action. Unused excuses are reported, so that tests can reject them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Drives the reference scheduler along the runs of the spec `volcano`."""
 
-from __future__ import annotations
-
 import copy
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence

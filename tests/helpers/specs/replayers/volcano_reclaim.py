@@ -4,8 +4,6 @@ All queues deserve equal shares. ``Follower`` checks the reference against the s
 README.md lists the differences and what is not bound.
 """
 
-from __future__ import annotations
-
 import copy
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence

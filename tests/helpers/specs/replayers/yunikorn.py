@@ -5,8 +5,6 @@ temporary cordon makes a node reject a real pod. The core completes an applicati
 the spec in a separate action. The spec's steps in between are excused.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import ClassVar, Final

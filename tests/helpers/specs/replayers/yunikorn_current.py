@@ -6,8 +6,6 @@ node removal pod by pod, and the release of undersized placeholders one by one. 
 has caught up, and core actions in between are excused.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass, field, replace

@@ -10,8 +10,6 @@ Placeholders are matched to the spec's members by name. The reference does not r
 asynchronous asks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any

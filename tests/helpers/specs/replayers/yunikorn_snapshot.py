@@ -1,7 +1,5 @@
 """Fast copies of a scheduler's state, which share its immutable parts."""
 
-from __future__ import annotations
-
 import io
 import pickle
 

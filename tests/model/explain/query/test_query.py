@@ -1,7 +1,5 @@
 """Expressions over states as text: what they mean, and what is said of those that mean nothing."""
 
-from __future__ import annotations
-
 import contextlib
 import enum
 

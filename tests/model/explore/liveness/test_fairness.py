@@ -1,7 +1,5 @@
 """Weak and strong fairness on small machines with known answers."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Liveness with many batches, demands and levels, and under budgets."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Liveness: the explorer against the interpreter on random machines, and both against networkx on graphs."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """Brute-force checks that lassos have the shortest loop, and the stem that changes the fewest cells."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The state graph gives the same answers whether it was recorded, built afterwards, or kept only in part."""
 
-from __future__ import annotations
-
 import random
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Symmetry reduction is exact for sets, elements, channels and timers."""
 
-from __future__ import annotations
-
 import enum
 
 import pytest

@@ -1,7 +1,5 @@
 """Symmetry reduction: exact orbits, equal verdicts, concrete traces, and rejected specs."""
 
-from __future__ import annotations
-
 import enum
 import itertools
 import math

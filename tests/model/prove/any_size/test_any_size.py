@@ -1,8 +1,6 @@
 """Proofs for any number of elements: what is proved holds at every size that can be explored, and faults are not
 proved."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Proofs for every value of a parameter: what they cover, and what they refuse."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`by_size` hides a use of a size only where a proof does not depend on the result."""
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import operator

@@ -1,7 +1,5 @@
 """The guard by which a gang enters a phase is guessed to hold there, and a waiting gang's timer to be on."""
 
-from __future__ import annotations
-
 import enum
 from pathlib import Path
 

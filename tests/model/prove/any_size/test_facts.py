@@ -1,7 +1,5 @@
 """What formulas for any size say is true in real states: of random machines, and of sums by brute force."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from dataclasses import dataclass, replace

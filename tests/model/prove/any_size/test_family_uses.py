@@ -1,7 +1,5 @@
 """What a spec function may do with its sizes, and what makes some sizes unknown."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 import itertools

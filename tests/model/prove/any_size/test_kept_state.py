@@ -1,7 +1,5 @@
 """The source shows where a spec may keep a value from an earlier call."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from types import ModuleType

@@ -1,7 +1,5 @@
 """The second guard notices what gets past the stand-ins, and a proof leaves its process as it was."""
 
-from __future__ import annotations
-
 import importlib
 import os
 import subprocess

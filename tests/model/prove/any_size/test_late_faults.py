@@ -1,7 +1,5 @@
 """Proofs against the explorer, on generated specs whose faults need more elements than the prover samples."""
 
-from __future__ import annotations
-
 import enum
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """A limit on what is granted bounds what is used, for any number of jobs."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Expr, Machine, Sort, count_, require, sum_

@@ -1,7 +1,5 @@
 """Some waiting gang is first, by whatever strict order a guard chooses it."""
 
-from __future__ import annotations
-
 import enum
 from pathlib import Path
 from unittest import mock

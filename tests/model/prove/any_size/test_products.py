@@ -1,7 +1,5 @@
 """Amounts that are a count times a request."""
 
-from __future__ import annotations
-
 import itertools
 from pathlib import Path
 

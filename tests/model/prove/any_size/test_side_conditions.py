@@ -1,7 +1,5 @@
 """Side conditions of the trusted code that the search never violates, or whose loss a counterexample would hide."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.explore import Exploration

@@ -1,7 +1,5 @@
 """What a proof for any value makes of the Python in a spec's function: tuples, rejections, probes and defaults."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import subprocess

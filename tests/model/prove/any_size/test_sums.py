@@ -1,7 +1,5 @@
 """What an expression is after a step, said in the state before it: against `model.semantics`, on random machines."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 

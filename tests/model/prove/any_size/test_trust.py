@@ -1,7 +1,5 @@
 """Whatever the search hands over, the trusted part of the prover decides alone."""
 
-from __future__ import annotations
-
 import ast
 
 import pytest

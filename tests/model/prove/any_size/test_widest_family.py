@@ -1,7 +1,5 @@
 """Which parameters `--any` opens if it is given no names."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

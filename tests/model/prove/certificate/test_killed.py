@@ -1,7 +1,5 @@
 """cvc5 does not outlive the process that asked it."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import signal

@@ -1,7 +1,5 @@
 """Whatever is edited in a certificate, it is refused, and what was edited is told."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

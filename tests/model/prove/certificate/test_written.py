@@ -1,7 +1,5 @@
 """Certificates are written from the spec, say what it does, and are refused when they say anything else."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The policy `kubernetes` gives the answers of kube-scheduler 1.37.2: recorded ones, and live ones if it is built."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections import Counter

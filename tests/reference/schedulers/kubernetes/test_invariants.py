@@ -1,7 +1,5 @@
 """Each invariant of the Kubernetes reference detects its corruption, and a scenario reports it with its step."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

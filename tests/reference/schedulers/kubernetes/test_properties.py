@@ -1,7 +1,5 @@
 """Random events on random clusters: decisions are valid, atomic, and the same without the index."""
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """Upstream's tests of PodGroups, and the rules of the documentation page, as scenarios."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The arithmetic of filters and scores: numbers of upstream's own tests, and some computed by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources, Taint, TaintEffect, Toleration

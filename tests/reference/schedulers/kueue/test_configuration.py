@@ -1,7 +1,5 @@
 """Kueue's Configuration and release decide what is queued and what it is charged."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Kueue from manifests to a validated placement: reasons, caveats, and the validator's check of flavors."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

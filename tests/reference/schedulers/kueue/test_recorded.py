@@ -1,7 +1,5 @@
 """The policy `kueue` gives the answers of Kueue v0.17.8: recorded ones, and live ones if it is built."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from random import Random

@@ -5,8 +5,6 @@ instance_manager/config.py, autoscaler/ray-schema.json) and of KubeRay's rayclus
 """
 # ruff: noqa: E501  a line of a table is a file, its place and the message
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Random problems use every feature of Ray's scheduler: each decides often enough, so agreement says something."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

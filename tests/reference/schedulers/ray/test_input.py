@@ -1,7 +1,5 @@
 """The JSON input of ``gangproof schedule --policy ray``, its errors, and the command."""
 
-from __future__ import annotations
-
 import json
 from importlib.resources import files
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Properties of every decision, and the index against a search of all nodes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -5,8 +5,6 @@ Skipped where Ray is absent: ``make peer-ray`` installs it apart, or GANGPROOF_R
 (GANGPROOF_RAY_SEED one with release 2.48).
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Properties of every Reconciler loop, and convergence with a reliable cloud."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Mapping

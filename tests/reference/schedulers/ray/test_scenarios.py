@@ -1,7 +1,5 @@
 """Scenarios with known answers: upstream's tests as data, and decisions where greedy is not optimal."""
 
-from __future__ import annotations
-
 import copy
 import json
 from typing import Any

@@ -1,7 +1,5 @@
 """The text of ``ray status -v``. The texts in ``tests/data`` are what Ray's own formatter makes of ``STATE``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 The design's tables, and its example of an order, are scenarios: NF1 to NF5 in tests/data/scenarios/volcano_seed.json.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

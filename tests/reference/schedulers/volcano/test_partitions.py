@@ -1,7 +1,5 @@
 """Each partition of a Volcano Job gets its own HyperNode, inside that of the job."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

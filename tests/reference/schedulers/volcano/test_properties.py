@@ -1,7 +1,5 @@
 """Properties of Volcano's reference under random events."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Replay runs of the real Volcano scheduler, commit ed72c7c8. bench/README.md has the method."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Why a PodGroup stays Pending, in words."""
 
-from __future__ import annotations
-
 from reference.cluster import VCORE, Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.schedulers import schedule
 

@@ -1,7 +1,5 @@
 """Upstream's Volcano tests and the tables of its design as scenarios, and scenarios that must fail."""
 
-from __future__ import annotations
-
 import copy
 import json
 from typing import Any

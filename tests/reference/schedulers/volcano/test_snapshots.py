@@ -1,7 +1,5 @@
 """Volcano's configuration, the causes of pending gangs, and whether waiting helps."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

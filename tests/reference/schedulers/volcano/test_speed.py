@@ -1,7 +1,5 @@
 """The cost of a decision in node evaluations, and a production trace."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

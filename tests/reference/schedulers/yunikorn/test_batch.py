@@ -1,7 +1,5 @@
 """The design on a snapshot: placements are valid, and reasons name the cause."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

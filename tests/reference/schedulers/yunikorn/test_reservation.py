@@ -1,7 +1,5 @@
 """The rules Y1 to Y15 of YuniKorn's gang scheduling design, each on the smallest case that shows it."""
 
-from __future__ import annotations
-
 import pytest
 
 from reference.cluster import PODS, Cluster, Resources, RunningPod, SortPolicy

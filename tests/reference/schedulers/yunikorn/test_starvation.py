@@ -1,7 +1,5 @@
 """When gangs starve each other: the reason for rejecting FAIR, and where FIFO is not enough."""
 
-from __future__ import annotations
-
 import pytest
 
 from reference.cluster import Cluster, SortPolicy

@@ -1,7 +1,5 @@
 """Random events on random clusters: the invariants hold, and the core's short cuts change nothing."""
 
-from __future__ import annotations
-
 from collections import Counter
 from fractions import Fraction
 from random import Random

@@ -3,8 +3,6 @@
 Each case names the upstream test (yunikorn-core, pkg/scheduler) whose numbers it uses.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Whole public traces, where they are: every job ends, and no node is overcommitted."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """In random runs, each decision of the current core is a step of the spec, and the states agree."""
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Callable

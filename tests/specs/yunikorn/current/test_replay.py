@@ -1,7 +1,5 @@
 """The reference replays every run of the current edition in small scopes, and faults of either side are found."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests the current edition of the yunikorn spec: results, and its life cycles against upstream's tables."""
 
-from __future__ import annotations
-
 import csv
 import re
 from collections import Counter, defaultdict

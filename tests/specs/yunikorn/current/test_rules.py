@@ -1,7 +1,5 @@
 """The current edition follows every rule of YuniKorn's design, or says why not."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

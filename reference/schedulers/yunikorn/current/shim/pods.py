@@ -3,8 +3,6 @@
 Source of the manager: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/placeholder_manager.go.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

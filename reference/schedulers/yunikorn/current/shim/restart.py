@@ -4,8 +4,6 @@ Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/context.go (InitializeStat
 pods by age with the bound ones as allocations, and then the nodes become schedulable.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from reference.schedulers.yunikorn.current.partition import Partition

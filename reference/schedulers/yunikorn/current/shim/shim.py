@@ -7,8 +7,6 @@ upstream) and ``hear`` (the core's messages).
 Not modelled: volumes, restarts of pods whose bind failed, and operators that end an application.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable
 

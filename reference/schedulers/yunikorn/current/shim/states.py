@@ -4,8 +4,6 @@ Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/application_state.go and t
 the table is refused.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from types import MappingProxyType

@@ -3,8 +3,6 @@
 Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/task.go and application.go.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from reference.cluster import ANYWHERE, Constraints, GangStyle, Resources, TaskGroup, total

@@ -1,7 +1,5 @@
 """cvc5 confirms a right outline, and no outline of a false claim."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from unittest import mock

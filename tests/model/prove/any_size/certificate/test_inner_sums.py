@@ -1,7 +1,5 @@
 """A gang that is alone on full nodes holds all their capacity. That compares a sum inside a row of another sum."""
 
-from __future__ import annotations
-
 import pytest
 
 from model.language import Machine, Sort, all_, require, sum_

@@ -1,7 +1,5 @@
 """The certificate's translation and notation, against the interpreter on random machines."""
 
-from __future__ import annotations
-
 import contextlib
 
 import pytest

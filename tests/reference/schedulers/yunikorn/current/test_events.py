@@ -3,8 +3,6 @@
 Two partitions get the same events, and one drops its caches before each cycle.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from random import Random

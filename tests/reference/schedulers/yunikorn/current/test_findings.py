@@ -1,7 +1,5 @@
 """Replays the findings' runs of the real core on the reference. Every node and every pod has one core."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

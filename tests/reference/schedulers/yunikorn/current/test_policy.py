@@ -1,7 +1,5 @@
 """The current YuniKorn on a cluster: against its full shim, against cycles without caches, and small cases."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Replays runs of the real YuniKorn core on generated clusters (bench/README.md)."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Upstream's tests as data, and that each value in them counts."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import json

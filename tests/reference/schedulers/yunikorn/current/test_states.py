@@ -1,7 +1,5 @@
 """The state tables are those that upstream's code has."""
 
-from __future__ import annotations
-
 import csv
 import enum
 from collections.abc import Mapping
