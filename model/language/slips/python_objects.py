@@ -9,6 +9,7 @@ argument. So this module reads the source.
 
 import ast
 import operator
+from annotationlib import Format, get_annotations
 from collections.abc import Collection
 from types import FunctionType
 from typing import Final
@@ -78,8 +79,8 @@ def _is_element(node: ast.expr, file: File, path: tuple[ast.AST, ...] = (), item
             return True
         case ast.Call(function, [value]) if file.is_language(function, "let"):
             return _is_element(value, file, path)
-        case ast.Call(function) if file.is_language(function):
-            return str(getattr(file.value(function), "__annotations__", {}).get("return")).startswith("ComputedElement")
+        case ast.Call(function) if file.is_language(function) and callable(word := file.value(function)):
+            return get_annotations(word, format=Format.STRING).get("return", "").startswith("ComputedElement")
         case ast.Call(function) if found := _helper(function, file):
             helper, its_file = found
             results = _results(helper, its_file)
