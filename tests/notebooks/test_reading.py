@@ -37,7 +37,7 @@ def shell():
 @pytest.mark.parametrize(
     "cell",
     [
-        "@m.always\ndef few():\n    return count_(0 < held[j] < 2 for j in Job) <= 1  # slip",
+        "@m.always\ndef few():\n    return count_(j.name == 'big' for j in Job) <= 1  # slip",
         "@m.action\ndef take(j: Job):\n    hold[j] = 1  # slip",
         "def mine(**sizes):\n    return gangproof.vary('gang', **sizes).remove(timeout)  # slip\ngangproof.check(mine)",
         "def mine():\n    return gangproof.vary('gang').remove('timout')  # slip\ngangproof.check(mine)",

@@ -258,7 +258,7 @@ def two_jobs(jobs: int = 2, size: int | tuple[int, ...] = 1) -> Machine:
 
     @m.action
     def toggle(j: Job):
-        require(need[j] > 0)
+        require(need[j] >= 0)
         runs[j] = ~runs[j]
 
     @m.sometimes
