@@ -44,8 +44,10 @@ def out_of_states(states: int) -> Diagnostic:
 
 
 def as_stop(why: str, otherwise: StopReason = StopReason.GAVE_UP) -> Diagnostic:
-    """Return ``why`` as the reason for a stop. A plain message gets the code ``otherwise``."""
-    return why if isinstance(why, Diagnostic) else Diagnostic(otherwise, why)
+    """Return ``why`` as the reason for a stop. Unless it has such a code already, it gets the code ``otherwise``."""
+    if isinstance(why, Diagnostic) and isinstance(why.code, StopReason):
+        return why
+    return Diagnostic(otherwise, str(why))
 
 
 class OutOfBudget(Exception):

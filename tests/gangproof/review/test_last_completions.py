@@ -2,6 +2,7 @@
 
 import pytest
 
+import gangproof
 from reference.manifests import load
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.review_objects import obj, pod_group, spec, written
@@ -35,3 +36,12 @@ def test_the_last_pods_under_other_schedulers(scheduler, api, metadata, expected
     group = [obj(api, "PodGroup", "g", spec={"minMember": 4})] if api else []
     caveats = load(written(tmp_path / "c.json", [machine("n1"), group, own])).cluster.caveats
     assert any(each.subject == "spec.completions" for each in caveats) is expected
+
+
+@pytest.mark.extended
+def test_a_check_that_a_doubt_leaves_undecided_has_its_json(tmp_path):
+    template = {"spec": spec(restartPolicy="Never", schedulingGroup={"podGroupName": "g"})}
+    own = obj("batch/v1", "Job", "g", spec={"parallelism": 4, "completions": 6, "template": template})
+    result = gangproof.review_cluster(written(tmp_path / "c.json", [machine("n1"), pod_group("g", 4, 0), own]))
+    assert not result["every_gang_can_start"]
+    assert gangproof.to_json(result)
