@@ -5,7 +5,7 @@ A doubt is a sentence that names gangs and nodes, so two doubts of one kind rare
     ml/a has a pod on node-1, whose taint node.kubernetes.io/unreachable may evict it
     ml/b has a pod on node-7, whose taint node.kubernetes.io/not-ready may evict it
 
-Each is a `Diagnostic`, here with the code LOST_NODE. An answer that counts doubts groups them by `kind_of`.
+Every doubt is a `Diagnostic`, here with the code LOST_NODE. An answer that counts doubts groups them by `kind_of`.
 """
 
 import enum
@@ -34,6 +34,21 @@ class DoubtCode(enum.StrEnum):
     LOST_NODE = enum.auto()
     NEW_NODES = enum.auto()
     """An autoscaler may add nodes."""
+    MISSING_OBJECT = enum.auto()
+    """The cluster may have an object that the input lacks."""
+    CONTRADICTION = enum.auto()
+    """The cluster has left a gang pending that starts in the model."""
+    VGPU = enum.auto()
+    BEHIND_UNSURE = enum.auto()
+    """A gang may wait for another one that is in doubt."""
+    RAY_DEMAND = enum.auto()
+    """The export of a Ray cluster does not decide what becomes of some demand."""
+    TOO_MANY_ORDERS = enum.auto()
+    """The question holds in every order of events that was tried, but those were not all."""
+    FUTURE_GANGS = enum.auto()
+    """Nothing proves or refutes that a verdict still holds when more gangs arrive."""
+    NOT_PROVED = enum.auto()
+    """There was no gang to judge, or only random workloads were tried."""
 
 
 def doubt_from(caveat: Caveat, text: str = "") -> Diagnostic:

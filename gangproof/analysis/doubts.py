@@ -2,10 +2,12 @@
 
 from functools import cached_property
 
+from gangproof.analysis.doubt_kinds import DoubtCode
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import listed
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat
 
 
@@ -17,13 +19,13 @@ class StartDoubts:
         self.unsure = [name for name in facts.waiting() if support.against_start(name)]
         """The gangs that something outside the model may block."""
 
-    def against(self, name: str) -> str:
-        """Return the doubt about a gang, or the empty string. Raises Exhausted."""
+    def against(self, name: str) -> Diagnostic | None:
+        """Return the doubt about a gang, if there is one. Raises Exhausted."""
         if doubt := self._support.against_start(name):
             return doubt
         if self.is_behind_unsure(name):
-            return f"{listed(self.unsure)} may never start, and keep what it needs"
-        return ""
+            return Diagnostic(DoubtCode.BEHIND_UNSURE, f"{listed(self.unsure)} may never start, and keep what it needs")
+        return None
 
     def is_behind_unsure(self, name: str) -> bool:
         """Return whether the gang may wait for one that is in doubt. Raises Exhausted."""

@@ -7,7 +7,7 @@ For example, a Job with a misspelt ``nodeSelector`` is in doubt here, even in th
 plugin that we do not model is not, because the plugin changes neither its request nor the nodes.
 
 A *caveat* records something that was left out, and its ``effects`` say which answers that may change. A *doubt* is a
-sentence on why a result may be wrong. The ``against_...`` methods of `Support` return one, or "" if there is none.
+sentence on why a result may be wrong. The ``against_...`` methods of `Support` return one, or None.
 `input_doubts` is for one placement, and `doubts_over_time` for a simulation.
 """
 
@@ -45,7 +45,7 @@ def input_doubts(
 
     # A gang that waits here may start in reality. One *on hold*, such as a suspended job, waits under every policy.
     holds = cluster.on_hold()
-    against_wait: dict[str, str] = {}
+    against_wait: dict[str, str | None] = {}
     for gang in gangs & placement.pending.keys():
         reason = Reason.of(holds.get(gang) or placement.pending[gang])  # the text, with a code for its kind
         # If we hold it only because it uses something that we do not support, we cannot tell whether it really waits.
@@ -55,7 +55,7 @@ def input_doubts(
             against_wait[gang] = support.against_waiting_now(gang, reason)
 
     doubts = {gang: against_wait.get(gang) or against_start.get(gang) for gang in sorted(gangs)}
-    found = {gang: doubt for gang, doubt in doubts.items() if doubt}
+    found = {gang: str(doubt) for gang, doubt in doubts.items() if doubt}
     if found or is_alone:
         return found
     return _about_unread_work(cluster, caveats)

@@ -12,6 +12,8 @@ from gangproof.analysis.facts import Facts
 from gangproof.analysis.regions import TOO_LARGE, Found, Region
 from gangproof.analysis.strategies import Phase
 from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.dynamics import Action, State
 
 _BRIEF_STEPS: Final = 300
@@ -151,14 +153,16 @@ def _share(region: Region, attempt: Attempt, budget: Budget) -> Budget:
     return budget.share(steps)
 
 
-def investigate(inquiries: Collection[Inquiry], budget: Budget, is_answered: Callable[[], bool] = lambda: False) -> str:
-    """Make the attempts until the caller has its answer. Return why gangs that are still open have none."""
+def investigate(
+    inquiries: Collection[Inquiry], budget: Budget, is_answered: Callable[[], bool] = lambda: False
+) -> Diagnostic:
+    """Make the attempts until the caller has its answer. Return why the search has ended."""
     try:
         for attempt in Attempt:
             for inquiry in inquiries:
                 if is_answered() and attempt not in _LIKELY:
-                    return ""
+                    return Diagnostic(StopReason.FOUND, "the search stopped at its first answer")
                 inquiry.attempt(attempt, budget, is_answered)
     except Exhausted as error:
-        return str(error)
+        return error.why
     return TOO_LARGE

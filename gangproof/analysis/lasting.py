@@ -12,12 +12,14 @@ from functools import cached_property
 from typing import Final
 
 from gangproof.analysis.arrivals import Arrivals
+from gangproof.analysis.doubt_kinds import DoubtCode, doubt_from
 from gangproof.analysis.policies import policy_doubts
 from gangproof.analysis.profiles.registry import DEFAULT_POLICIES, profile_of
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.rules import Rules
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Cluster, Effect
 from reference.errors import sample
 
@@ -40,6 +42,11 @@ def lasting(cluster: Cluster, results: Iterable[Result], *, time_limit: float = 
     return tuple(prover.answer(each) for each in holding)
 
 
+def may_not_last(question: Question, why: str) -> Result:
+    """Return UNKNOWN as the verdict about future gangs."""
+    return Result.unknown(question, Diagnostic(DoubtCode.FUTURE_GANGS, why))
+
+
 class _Prover:
     def __init__(self, cluster: Cluster, seconds: float) -> None:
         system = cluster.system or "yunikorn"
@@ -54,13 +61,13 @@ class _Prover:
         if now.by_design:
             return replace(now, caveats=())
         if question is Question.NEVER_STARTS and (policies := policy_doubts(self._arrivals.cluster)):
-            return Result(question, Verdict.UNKNOWN, policies[0].text)  # a new gang has yet to make every request
+            return Result.unknown(question, doubt_from(policies[0]))  # a new gang has yet to make every request
         if not self._arrivals.shapes:
-            return Result(question, Verdict.UNKNOWN, "the input has no batch gang whose shape could arrive again")
+            return may_not_last(question, "the input has no batch gang whose shape could arrive again")
         if question is Question.QUOTA and self._enforces_maxima():
             return Result(question, Verdict.HOLDS, "the scheduler checks each pod against every maximum")
         if len(self._arrivals.cluster.nodes) > _MAX_NODES:
-            return Result(question, Verdict.UNKNOWN, f"future gangs are not tried on more than {_MAX_NODES} nodes")
+            return may_not_last(question, f"future gangs are not tried on more than {_MAX_NODES} nodes")
         if proof := self._proof(question):
             return Result(question, Verdict.HOLDS, proof)
         for copies in self._candidates(question):
@@ -69,10 +76,10 @@ class _Prover:
                 first = replace(found.violations[0], in_snapshot=False)
                 text = f"when new gangs arrive ({like}), {first.summary}"
                 if self._arrivals.has_quota(self._arrivals.shapes[name] for name in copies):
-                    return Result(question, Verdict.UNKNOWN, f"unless a ResourceQuota refuses them: {text}")
+                    return may_not_last(question, f"unless a ResourceQuota refuses them: {text}")
                 return Result(question, Verdict.VIOLATED, text, violations=(first,))
         text = "no proof for any number of gangs was found, and no run against it"
-        return Result(question, Verdict.UNKNOWN, text, is_unrefuted=True)
+        return replace(may_not_last(question, text), is_unrefuted=True)
 
     def _proof(self, question: Question) -> str:
         """Each proof needs the oracle's HOLDS for some copies, so that what it does not model is not overlooked."""

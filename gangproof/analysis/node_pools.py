@@ -168,11 +168,11 @@ class NodePools:
             self._runs[id(state)] = doubts, list(run)
         return self._runs[id(state)]
 
-    def against(self, violation: Violation) -> str:
-        """Return why new nodes may complete one of the gangs that each have a part of their pods, or ""."""
+    def against(self, violation: Violation) -> Diagnostic | None:
+        """Return why new nodes may complete one of the gangs that each have a part of their pods."""
         state, reasons = self._analysis.model.snapshot, violation.reasons.items() if self._pools else ()
         doubts = (self._doubt(name, state, why, has_pods=True) for name, why in reasons)
-        return next((Diagnostic(DoubtCode.NEW_NODES, doubt) for doubt in doubts if doubt), "")
+        return next((Diagnostic(DoubtCode.NEW_NODES, doubt) for doubt in doubts if doubt), None)
 
     def explained(self, name: str, reason: Reason, *, alone: bool) -> Reason:
         """Add to the reason of a gang that stays pending why no pool helps."""

@@ -5,9 +5,11 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof.analysis.conditions import Condition
+from gangproof.analysis.doubt_kinds import kind_of
 from gangproof.analysis.holders import Holder
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.start_status import Start, StartStatus
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Placement, Reason, ReasonCode
 
 
@@ -33,7 +35,7 @@ class DoubtedClaim:
     """The two parts of an advice such as "In the model it stays pending, but a plugin is not modelled"."""
 
     claim: str
-    doubt: str
+    doubt: Diagnostic
 
     def advice(self, *, with_doubt: bool = True) -> str:
         """Return the answer to "will waiting help?"."""
@@ -81,15 +83,15 @@ class Diagnosis:
     """Whether the order of events decides if it starts now. ``depends_on_order`` is about starting at all."""
     modelled_reason: Reason | None = None
     """The model's own reason, if ``reason`` has become a doubt about it."""
-    reason_doubt: str = field(default="", repr=False, metadata={"json": False})
+    reason_doubt: Diagnostic | None = field(default=None, repr=False, metadata={"json": False})
     """That doubt, with which ``reason`` then begins."""
     doubted: DoubtedClaim | None = field(default=None, repr=False, metadata={"json": False})
     """The parts of ``advice``, if it is a claim and a doubt."""
 
     @property
     def advice_after_reason(self) -> str:
-        """The advice for a reader who has just read the reason. It does not repeat a doubt."""
-        if self.doubted and self.doubted.doubt == self.reason_doubt:
+        """The advice for a reader who has just read the reason. It does not repeat a doubt of the same kind."""
+        if self.doubted and self.reason_doubt and kind_of(self.doubted.doubt) == kind_of(self.reason_doubt):
             return self.doubted.advice(with_doubt=False)
         return self.advice
 
@@ -118,7 +120,7 @@ class Diagnosis:
         # The reason of a gang that starts in the likeliest order already describes its race.
         code = self.reason.code if is_race and self.starts_in_likeliest_order else ReasonCode.UNSUPPORTED
         reason = Reason(text, code, **self.reason.details)
-        found = replace(self, reason=reason, is_race=is_race, modelled_reason=self.reason, reason_doubt=status.reason)
+        found = replace(self, reason=reason, is_race=is_race, modelled_reason=self.reason, reason_doubt=status.doubt)
         if self.outlook in BLOCKED:
             return replace(found, outlook=Outlook.UNKNOWN, advice=f"Unknown. In the model: {self.advice}")
         return found
@@ -141,7 +143,7 @@ class OutlookAnswer:
     doubted: DoubtedClaim | None = None
 
     @classmethod
-    def in_doubt(cls, claim: str, doubt: str) -> OutlookAnswer:
+    def in_doubt(cls, claim: str, doubt: Diagnostic) -> OutlookAnswer:
         """Return UNKNOWN, because ``doubt`` speaks against what the model shows."""
         doubted = DoubtedClaim(claim, doubt)
         return cls(Outlook.UNKNOWN, doubted.advice(), doubted=doubted)

@@ -11,10 +11,12 @@ from gangproof.analysis.search import Node, Search
 from gangproof.analysis.strategies import Phase, finish, one_at_a_time
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.parts import Part
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions
 
-TOO_LARGE: Final = "there are too many gangs or pods to try every order"
+TOO_LARGE: Final = Diagnostic(StopReason.GAVE_UP, "there are too many gangs or pods to try every order")
 _WORK: Final = 20_000
 """The pods and nodes, summed over all cycles, that one attempt may cost if the search cannot be completed."""
 _MIN_STEPS: Final = 40

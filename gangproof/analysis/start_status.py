@@ -10,7 +10,7 @@ A command passes what it has seen in our model of the scheduler, and this decide
     any of these       something that we left out could change that    UNKNOWN
 
 A *caveat* records something that the input or the model leaves out. `Support` holds the caveats of a cluster. Its
-``against_...`` methods return a *doubt*: a sentence that speaks against a claim, or "" if there is none.
+``against_...`` methods return a *doubt*: a `Diagnostic` that speaks against a claim, or None.
 
 `statuses_in_run` applies this to all gangs of one run of the scheduler, for the commands that do not search.
 """
@@ -19,8 +19,10 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from gangproof.analysis.doubt_kinds import DoubtCode
 from gangproof.analysis.one_order import controller_doubts, quota_races
 from gangproof.analysis.support import Support, victim_races
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Cluster, Reason, ReasonCode
 from reference.dynamics import Scheduler
 from reference.framework import PolicyRun
@@ -45,6 +47,8 @@ class StartStatus:
     reason: str = ""
     after_timeouts: tuple[str, ...] = ()
     """The gangs that time out first in the model."""
+    doubt: Diagnostic | None = None
+    """If the start is UNKNOWN, the doubt that ``reason`` states."""
 
     @property
     def is_open(self) -> bool:
@@ -70,7 +74,7 @@ def start_status(
     doubt = _doubt(support, gang, refusal, after_timeout=bool(timeouts), is_alone=is_alone)
     # The weakest claim comes first: a doubt undermines any result of the model, and a race that of one order.
     if doubt:
-        return StartStatus(Start.UNKNOWN, doubt, timeouts)
+        return StartStatus(Start.UNKNOWN, doubt.message, timeouts, doubt)
     if race:
         return StartStatus(Start.DEPENDS_ON_ORDER, race, timeouts)
     if timeouts:
@@ -78,11 +82,13 @@ def start_status(
     return StartStatus(Start.NOW) if refusal is None else StartStatus(Start.WAITS, refusal)
 
 
-def _doubt(support: Support, gang: str, refusal: Reason | None, *, after_timeout: bool, is_alone: bool) -> str:
-    """Return why the real scheduler may not do what the model has done with a gang, or ""."""
+def _doubt(
+    support: Support, gang: str, refusal: Reason | None, *, after_timeout: bool, is_alone: bool
+) -> Diagnostic | None:
+    """Return why the real scheduler may not do what the model has done with a gang."""
     if refusal is not None:
         if refusal.code is ReasonCode.UNSUPPORTED:  # the model lacks a feature, which says nothing about the real one
-            return str(refusal)
+            return Diagnostic(DoubtCode.UNSUPPORTED_GANG, str(refusal))
         # A gang that is refused even alone is hopeless: doubts about the room that others take cannot help it.
         return support.against_pending_now(gang, refusal, is_hopeless=is_alone)
     if after_timeout:

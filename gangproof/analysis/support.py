@@ -50,7 +50,7 @@ NODE_CONDITIONS: Final = frozenset(
 
 
 class Support:
-    """The doubts about one cluster. Each is a sentence without its full stop, and an empty one means none."""
+    """The doubts about one cluster. The text of each is a sentence without its full stop. None means no doubt."""
 
     def __init__(self, cluster: Cluster, caveats: Iterable[Caveat]) -> None:
         self._cluster, self._gangs = cluster, cluster.gangs()
@@ -76,9 +76,9 @@ class Support:
         """Return whether a gang has pods that need a node, or only placeholders."""
         return gang in self._waiting or any(Effect.ADDS_PODS in each.effects for each in self._caveats.get(gang, ()))
 
-    def against_start(self, gang: str, *, at_once: bool = False) -> str:
+    def against_start(self, gang: str, *, at_once: bool = False) -> Diagnostic | None:
         """Return why we cannot say that the gang starts, which it does in the model either ``at_once`` or later."""
-        return next(map(doubt_from, self.blocking(gang, at_once=at_once)), "")
+        return next(map(doubt_from, self.blocking(gang, at_once=at_once)), None)
 
     def blocking(self, gang: str, *, at_once: bool = False) -> Iterator[Caveat]:
         """Yield all the caveats that ``against_start`` could name."""
@@ -120,18 +120,22 @@ class Support:
             return pod.priority < app.priority
         return bool(pod.queue) and pod.application != app.name and bool({"preempt", "reclaim"} & {*volcano.actions})
 
-    def against_starting_now(self, name: str) -> str:
+    def against_starting_now(self, name: str) -> Diagnostic | None:
         """Return why we cannot say that the gang starts at once, although it does in the model."""
-        delays = (each.text for each in self._caveats_of(name) if each.code is CaveatCode.WAITING_RIVAL)
-        return self.against_start(name, at_once=True) or self._contradiction(name) or next(delays, "")
+        delays = (doubt_from(each) for each in self._caveats_of(name) if each.code is CaveatCode.WAITING_RIVAL)
+        return self.against_start(name, at_once=True) or self._contradiction(name) or next(delays, None)
 
-    def against_waiting_now(self, name: str, reason: Reason) -> str:
+    def against_waiting_now(self, name: str, reason: Reason) -> Diagnostic | None:
         """Return why we cannot say that the gang does not start at once, although it does not in the model."""
         if MAY_EXIST in reason.details:
-            return f"the cluster may have the {reason.details['kind']} that the input lacks"
+            return Diagnostic(
+                DoubtCode.MISSING_OBJECT, f"the cluster may have the {reason.details['kind']} that the input lacks"
+            )
         if is_permanent(reason) or is_deliberate(reason):
-            return next((each.text for each in self._caveats_of(name) if Effect.LIFTS_HOLD in each.effects), "")
-        return next((each.text for each in self._caveats_of(name) if self._may_admit(each, name, reason)), "")
+            return next(
+                (doubt_from(each) for each in self._caveats_of(name) if Effect.LIFTS_HOLD in each.effects), None
+            )
+        return next((doubt_from(each) for each in self._caveats_of(name) if self._may_admit(each, name, reason)), None)
 
     def _may_admit(self, caveat: Caveat, name: str, reason: Reason) -> bool:
         may_get_quota = Effect.FREES_QUOTA in caveat.effects and reason.code in _QUOTA_IN_USE
@@ -139,7 +143,7 @@ class Support:
             return may_hold_minimum(self._cluster.nodes, self._gangs[name].definition)
         return Effect.ADMITS in caveat.effects
 
-    def against_pending_now(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> str:
+    def against_pending_now(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> Diagnostic | None:
         """Return why we cannot say that the present cycle leaves the gang pending for this reason.
 
         Work that may end some day, as at a deadline, changes its outlook but not this cycle. Room does not lift a hold.
@@ -148,7 +152,9 @@ class Support:
         if doubt or name in self._holds:
             return doubt
         if is_permanent(reason):  # the limit may not apply to this gang, as under another configuration
-            return next((each.text for each in self._caveats.get(name, ()) if Effect.ADMITS in each.effects), "")
+            return next(
+                (doubt_from(each) for each in self._caveats.get(name, ()) if Effect.ADMITS in each.effects), None
+            )
         return self._before_work_ends._against_cause(name, reason, is_hopeless=is_hopeless)
 
     @cached_property
@@ -167,9 +173,9 @@ class Support:
         """
         doubts = {name: text for name in self._waiting & self._gangs.keys() if (text := self._contradiction(name))}
         names = sorted(doubts.keys() & starting()) if doubts else ()
-        return tuple(Caveat("contradiction", doubts[name], name) for name in names)
+        return tuple(Caveat("contradiction", doubts[name].message, name) for name in names)
 
-    def _contradiction(self, name: str) -> str:
+    def _contradiction(self, name: str) -> Diagnostic | None:
         gang, now = self._gangs[name], self._cluster.taken_at
         report = f", and reports: {gang.message}" if gang.message else ""
         created = gang.definition.created
@@ -179,14 +185,14 @@ class Support:
             and (minutes := (now - created) // 60_000_000) >= PATIENCE_MINUTES
             and self._has_waited(name)
         ):
-            return f"{name} fits in the model, but the cluster has left it pending for {minutes} minutes{report}"
+            return _contradicted(name, f" for {minutes} minutes{report}")
         for each in self._caveats_of(name):
             explains_refusal = each.effects & (_DEFAULTED if each.gang else Effect.HIDES_USAGE)
             if Effect.STALE in each.effects or (gang.message and explains_refusal):
-                return f"{name} fits in the model, but the cluster has left it pending{report} ({each.text})"
+                return _contradicted(name, f"{report} ({each.text})")
         if gang.message and self._uses_vgpus(name):
-            return f"{name} fits in the model, but the cluster has left it pending{report} ({_VGPU_RULES})"
-        return ""
+            return _contradicted(name, f"{report} ({_VGPU_RULES})")
+        return None
 
     def _uses_vgpus(self, name: str) -> bool:
         asks = any(_VGPU in group.min_resource for group in self._gangs[name].definition.task_groups)
@@ -213,18 +219,19 @@ class Support:
     def _bound(self) -> set[str]:
         return {pod.application for pod in self._cluster.running}
 
-    def against_refusal(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> str:
+    def against_refusal(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> Diagnostic | None:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""
         if reason.code is ReasonCode.UNSUPPORTED:
             return Diagnostic(DoubtCode.UNSUPPORTED_GANG, f"{name} is not modelled: {reason}")
         return self._held_blocker(name, reason) or self._against_cause(name, reason, is_hopeless=is_hopeless)
 
-    def _against_cause(self, name: str, reason: Reason, *, is_hopeless: bool) -> str:
+    def _against_cause(self, name: str, reason: Reason, *, is_hopeless: bool) -> Diagnostic | None:
         if self._may_lack_vgpu_share(name, reason) and self._uses_vgpus(name):
-            return f"{_VGPU_RULES}, and may count the memory and cores of cards that nodes do not list as resources"
+            text = f"{_VGPU_RULES}, and may count the memory and cores of cards that nodes do not list as resources"
+            return Diagnostic(DoubtCode.VGPU, text)
         return self._lifting_caveat(name, reason, is_hopeless=is_hopeless) or self._affinity_to_other_work(name)
 
-    def _held_blocker(self, name: str, reason: Reason) -> str:
+    def _held_blocker(self, name: str, reason: Reason) -> Diagnostic | None:
         if reason.code in _BEHIND_OTHERS:
             for other, hold in self._holds.items():
                 if "check" in hold.details and self._gangs[other].holds_quota:
@@ -235,7 +242,7 @@ class Support:
                 if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
                     text = f"its pods are created only after those of {other}, which is on hold: {hold}"
                     return Diagnostic(DoubtCode.BEHIND_HOLD, text)
-        return ""
+        return None
 
     @cached_property
     def _freeing(self) -> list[Caveat]:
@@ -243,7 +250,7 @@ class Support:
         effects = Effect.SKIPS_EVICTION | Effect.FREES_ROOM
         return [caveat for own in self._caveats.values() for caveat in own if caveat.effects & effects]
 
-    def _lifting_caveat(self, name: str, reason: Reason, *, is_hopeless: bool) -> str:
+    def _lifting_caveat(self, name: str, reason: Reason, *, is_hopeless: bool) -> Diagnostic | None:
         for each in self._freeing:
             may_not_evict = Effect.SKIPS_EVICTION in each.effects and reason.code is ReasonCode.PREEMPTED
             if may_not_evict or (Effect.FREES_ROOM in each.effects and (each.gang == name or not is_hopeless)):
@@ -254,19 +261,19 @@ class Support:
             is_misplaced = Effect.MOVES_PODS in each.effects and not is_hopeless
             if is_unfiltered or may_pass or is_misplaced or self._may_admit(each, name, reason):
                 return doubt_from(each)
-        return ""
+        return None
 
-    def _affinity_to_other_work(self, name: str) -> str:
+    def _affinity_to_other_work(self, name: str) -> Diagnostic | None:
         groups, cluster = self._gangs[name].definition.task_groups, self._cluster
         if not (selectors := [term.selector for group in groups for term in group.neighbours.affinity]):
-            return ""
+            return None
         others = [p.neighbours for p in cluster.running if p.application != name and p.lifetime is not Lifetime.SERVICE]
         others += [g.neighbours for app in cluster.applications if app.name != name for g in app.task_groups]
         if not any(selects(selector, other) for selector in selectors for other in others):
-            return ""
+            return None
         return Diagnostic(DoubtCode.AFFINITY, f"{name} has pod affinity to other work, so the answer depends on timing")
 
-    def eviction_doubts(self) -> Iterator[str]:
+    def eviction_doubts(self) -> Iterator[Diagnostic]:
         """Yield why we cannot say that every gang keeps its minimum."""
         shrinking = Effect.EVICTS | Effect.SPLITS_GANG
         yield from (doubt_from(each) for own in self._caveats.values() for each in own if each.effects & shrinking)
@@ -277,7 +284,7 @@ class Support:
             yield from (doubt_from(each, f"{each.text}, and may choose victims") for each in choosing)
         yield from self._lost_node_doubts()
 
-    def _lost_node_doubts(self) -> Iterator[str]:
+    def _lost_node_doubts(self) -> Iterator[Diagnostic]:
         """Pods tolerate an unreachable node for five minutes by default."""
         nodes = self._cluster.nodes
         lost = {n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in NODE_LOSS}
@@ -289,18 +296,23 @@ class Support:
                 text = f"{gang.name} has a pod on {pod.node}, whose taint {lost[pod.node].key} may evict it"
                 yield Diagnostic(DoubtCode.LOST_NODE, text)
 
-    def unread_work_doubts(self) -> Iterator[str]:
+    def unread_work_doubts(self) -> Iterator[Diagnostic]:
         """Yield why there may be waiting gangs that the model does not have."""
         return (doubt_from(each) for each in self._caveats.get("", ()) if each.subject in self._cluster.unread_work)
 
-    def uncompared_release(self) -> str:
+    def uncompared_release(self) -> Diagnostic | None:
         """Return why no violation that follows from the scheduler's rules is certain."""
         general = self._caveats.get("", ())
-        return next((doubt_from(each) for each in general if each.code is CaveatCode.RELEASE_UNCOMPARED), "")
+        return next((doubt_from(each) for each in general if each.code is CaveatCode.RELEASE_UNCOMPARED), None)
 
-    def quota_doubts(self) -> Iterator[str]:
+    def quota_doubts(self) -> Iterator[Diagnostic]:
         """Yield why we cannot say that every quota is honoured."""
         return (doubt_from(each) for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)
+
+
+def _contradicted(gang: str, evidence: str) -> Diagnostic:
+    text = f"{gang} fits in the model, but the cluster has left it pending{evidence}"
+    return Diagnostic(DoubtCode.CONTRADICTION, text)
 
 
 def _awaits_earlier_jobs(gang: GangStatus) -> bool:

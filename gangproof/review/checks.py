@@ -8,7 +8,8 @@ from typing import Final
 
 from gangproof.analysis.verification import Event, Result, Violation
 from gangproof.analysis.verification import Verdict as ClusterVerdict
-from gangproof.runtime.deadline import as_stop
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.diagnostic import Diagnostic
 from model.results.trace import Step, Trace, Value
 from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from reference.cluster import Cluster
@@ -82,8 +83,14 @@ class Check:
         result, is_decided = self.result, self.outcome is not Outcome.UNKNOWN
         trace = trace_of(self.cluster, result.violations[0]) if result.violations else None
         only = PropertyVerdict(result.question.value, "always", self.outcome, self.summary, trace)
-        coverage = Coverage(0, 0, 0, {}, is_decided, None if is_decided else as_stop(result.summary))
+        coverage = Coverage(0, 0, 0, {}, is_decided, None if is_decided else self._stop)
         return Verdict(self.system, {}, (only,), coverage)
+
+    @property
+    def _stop(self) -> Diagnostic:
+        """Why there is no verdict. ``check`` knows only the limits of a search, so any other doubt is GAVE_UP."""
+        code = self.result.doubt.code if self.result.doubt else None
+        return Diagnostic(code if isinstance(code, StopReason) else StopReason.GAVE_UP, self.result.summary)
 
     @property
     def counterexamples(self) -> list[PropertyVerdict]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, fields, replace
 from typing import Any
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.doubt_kinds import DoubtCode
 from gangproof.analysis.verification import Question, Result, Verdict, Violation, verify
 from gangproof.analysis.verification.budget import shared_limit, time_share
 from gangproof.analysis.verification.inventory import Inventory
@@ -17,6 +18,7 @@ from gangproof.review.change import Change as Change
 from gangproof.review.checks import NO_GANGS, Check
 from gangproof.review.draws.results import DrawsOutcome
 from gangproof.review.loops import loop_title
+from gangproof.runtime.diagnostic import Diagnostic
 from model.results.verdict import Outcome
 from reference.cluster import Cluster, Queue, Resources
 from reference.cluster.settings import Settings
@@ -79,7 +81,7 @@ def _without_empty_verdicts(review: Review) -> Review:
         return review
     checks = []
     for check in review.checks:
-        empty = Result(check.result.question, Verdict.UNKNOWN, "there is no gang to judge")
+        empty = Result.unknown(check.result.question, Diagnostic(DoubtCode.NOT_PROVED, "there is no gang to judge"))
         checks.append(replace(check, result=empty, has_no_gangs=True) if check else check)
     return replace(
         review, checks=tuple(checks), lasting=tuple(result for result in review.lasting if result.violations)

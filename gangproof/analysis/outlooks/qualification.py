@@ -51,7 +51,7 @@ class Qualification:
     def qualified(self, name: str, answer: OutlookAnswer, cause: Reason) -> OutlookAnswer:
         """Return the answer that the input supports."""
         claimed = Outlook.WAIT if answer.provided else answer.likely or answer.outlook
-        doubt = self._doubts.against(name) if claimed is Outlook.WAIT else ""
+        doubt = self._doubts.against(name) if claimed is Outlook.WAIT else None
         if doubt:
             hold = self._present.holds.get(name)
             if hold is not None and not self._may_outlast(name, hold):

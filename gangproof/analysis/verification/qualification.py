@@ -34,11 +34,11 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     refused = {name: hold for name, hold in holds.items() if is_permanent(hold)}
     holds = {name: hold for name, hold in holds.items() if name not in refused}
     if Verdict.HOLDS in (result.verdict, result.likely):
-        doubt = next(_against_holding(question, analysis, rules, holds, budget), "")
+        doubt = next(_against_holding(question, analysis, rules, holds, budget), None)
     else:
         doubt = _against_violation(result, analysis, budget)
     if doubt:
-        result = Result(question, Verdict.UNKNOWN, doubt, caveats=result.caveats)
+        result = Result.unknown(question, doubt, caveats=result.caveats)
     if refused and question is Question.NEVER_STARTS:
         first = violation(analysis.cluster, f"{listed(refused)} cannot start as submitted", refused, in_snapshot=True)
         others = (each for each in result.violations if not refused.keys() >= each.reasons.keys())
@@ -58,7 +58,7 @@ def _lasting_holds(analysis: Analysis) -> dict[str, Reason]:
 
 def _against_holding(
     question: Question, analysis: Analysis, rules: Rules, holds: dict[str, Reason], budget: Budget
-) -> Iterator[str]:
+) -> Iterator[Diagnostic]:
     support = analysis.support
     if question is Question.QUOTA:
         yield from support.quota_doubts()
@@ -82,7 +82,7 @@ def _exposed(question: Question, analysis: Analysis, rules: Rules, holds: dict[s
     return several
 
 
-def _against_starts(names: list[str], analysis: Analysis, budget: Budget) -> Iterator[str]:
+def _against_starts(names: list[str], analysis: Analysis, budget: Budget) -> Iterator[Diagnostic]:
     for name in filter(analysis.support.against_start, names):
         if doubt := analysis.support.against_start(name, at_once=analysis.present().has_started(name)):
             yield doubt
@@ -94,7 +94,7 @@ def _lacks_pods(gang: Gang, hold: Reason) -> bool:
     return hold.code is ReasonCode.SHORT_OF_PODS and bool(gang.definition.task_groups)
 
 
-def _held_parts(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[str]:
+def _held_parts(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[Diagnostic]:
     short = [name for name, hold in holds.items() if _lacks_pods(gangs[name], hold)]
     spaces = Counter(gangs[name].definition.namespace for name in short if gangs[name].status.minimum > 1)
     if names := [name for name in short if spaces[gangs[name].definition.namespace] > 1]:
@@ -102,7 +102,7 @@ def _held_parts(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator
         yield Diagnostic(DoubtCode.ON_HOLD, text)
 
 
-def _held_gangs(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[str]:
+def _held_gangs(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[Diagnostic]:
     for name, hold in holds.items():
         if gangs[name].pods:
             text = f"{name} is on hold with a part of its minimum bound, and may never get the rest"
@@ -111,7 +111,7 @@ def _held_gangs(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator
             yield Diagnostic(DoubtCode.ON_HOLD, f"{name} has not reached the scheduler: {hold}", subject=hold.code)
 
 
-def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
+def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[Diagnostic]:
     """The runs have no executors for a Spark driver whose executors are not in the input."""
     model, runs = analysis.model, DefaultRuns(analysis.model, budget)
     batch = [name for name in model.initial.members if model.workloads[name].lifetime is Lifetime.BATCH]
@@ -127,7 +127,7 @@ def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
                 text += "; executors as large as the drivers can find no room"
                 yield Diagnostic(DoubtCode.MISSING_EXECUTORS, text)
     except Exhausted as error:
-        yield str(error)
+        yield error.why
 
 
 def _is_hopeless(analysis: Analysis, budget: Budget, name: str) -> bool:
@@ -137,7 +137,7 @@ def _is_hopeless(analysis: Analysis, budget: Budget, name: str) -> bool:
     return False
 
 
-def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> str:
+def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> Diagnostic | None:
     """Return a doubt if there is one about every violation, and about every gang that cannot start."""
     pools = NodePools(analysis, budget)
     if result.question is Question.NEVER_STARTS:
@@ -151,10 +151,10 @@ def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> st
         violations = result.violations if result.question is not Question.QUOTA else ()
         # A gang that is already below its minimum is a fact under any release.
         is_fact = result.question is Question.BELOW_MINIMUM and any(each.in_snapshot for each in violations)
-        release = "" if is_fact else analysis.support.uncompared_release()
+        release = None if is_fact else analysis.support.uncompared_release()
         doubts = (release or pools.against(each) for each in violations)
-    first = next(doubts, "")
-    return first if first and all(doubts) else ""
+    first = next(doubts, None)
+    return first if first and all(doubts) else None
 
 
 def _narrowed(support: Support, jobs: SeparateJobs, name: str, analysis: Analysis) -> Support:
@@ -166,9 +166,9 @@ def _narrowed(support: Support, jobs: SeparateJobs, name: str, analysis: Analysi
 
 def _against_refusal(
     name: str, why: Reason, analysis: Analysis, support: Support, pools: NodePools, budget: Budget
-) -> str:
+) -> Diagnostic | None:
     if not (support.against_refusal(name, why) or pools.may_grow):
-        return ""
+        return None
     is_hopeless = _is_hopeless(analysis, budget, name)
     try:
         awaited = pools.awaited(name, alone=is_hopeless)

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import VCORE, Caveat, Reason, Resources
 from reference.dynamics.events import Event, Step
 from reference.dynamics.scheduler import Timer
@@ -77,10 +78,7 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The answer to one question. ``summary`` gives the proof, the first violation or the reason for no answer.
-
-    That reason has a kind, which `gangproof.analysis.doubt_kinds.kind_of` returns.
-    """
+    """The answer to one question. ``summary`` gives the proof, the first violation or the reason for no answer."""
 
     question: Question
     verdict: Verdict
@@ -105,6 +103,13 @@ class Result:
     """Whether enough of those orders are sample runs, which end one job at a time."""
     is_unrefuted: bool = False
     """If the verdict about future gangs is UNKNOWN: whether a search for a violation has ended without one."""
+    doubt: Diagnostic | None = field(default=None, repr=False, metadata={"json": False})
+    """If the verdict is UNKNOWN: why, with a `DoubtCode` or a `StopReason`."""
+
+    @classmethod
+    def unknown(cls, question: Question, doubt: Diagnostic, *, caveats: tuple[Caveat, ...] = ()) -> Result:
+        """Return an UNKNOWN result."""
+        return cls(question, Verdict.UNKNOWN, doubt, caveats=caveats, doubt=doubt)
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

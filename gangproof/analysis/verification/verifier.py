@@ -72,4 +72,4 @@ def _answer(analysis: Analysis, question: Question, budget: Budget) -> Result:
             case Question.NEVER_STARTS:
                 return answers.every_gang_can_start(analysis, budget)
     except Exhausted as error:
-        return Result(question, Verdict.UNKNOWN, str(error))
+        return Result.unknown(question, error.why)

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Final
 
 from gangproof.analysis.arrivals import Arrivals
+from gangproof.analysis.doubt_kinds import DoubtCode
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.profiles.registry import profile_of
@@ -25,6 +26,7 @@ from gangproof.review.draws.settings import SettingsTrials
 from gangproof.review.fixes.parts import ClusterPart
 from gangproof.review.overview import with_unit
 from gangproof.runtime.deadline import OutOfTime
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.english import counted
 from reference.cluster import Application, Cluster, User
 from reference.cluster.amounts import resource_name, show
@@ -67,7 +69,9 @@ def _instead_of_holding(check: Check, summary: str, *, has_passed: bool = False)
         return check
     if any(not gang.is_running_service for gang in check.cluster.gangs().values()):
         summary = f"holds for the gangs of the input; {summary}"
-    result = Result(check.result.question, Verdict.UNKNOWN, summary, caveats=check.result.caveats)
+    result = Result.unknown(
+        check.result.question, Diagnostic(DoubtCode.NOT_PROVED, summary), caveats=check.result.caveats
+    )
     return replace(check, result=result, is_drawn=True, has_passed=has_passed)
 
 

@@ -13,7 +13,8 @@ from typing import NamedTuple
 
 from gangproof.analysis.conditions import Condition
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.analysis.lasting import lasting
+from gangproof.analysis.doubt_kinds import doubt_from
+from gangproof.analysis.lasting import lasting, may_not_last
 from gangproof.analysis.policies import admission_conditions
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
@@ -248,18 +249,18 @@ def with_lasting(fix: Fix, trial: Trial, question: Question, seconds: float) -> 
 
     (lasts,) = results
     if question is Question.NEVER_STARTS and trial.policies and not fix.provided:  # they may refuse new gangs
-        return replace(fix, lasting=Result(question, Verdict.UNKNOWN, trial.policies[0].text))
+        return replace(fix, lasting=Result.unknown(question, doubt_from(trial.policies[0])))
     deleted = sorted({name for change in trial.plan.changes for name in change.deletes})
     if deleted:
         text = f"the fix deletes {sample(deleted)}, and another such gang may bring the problem back"
-        return replace(fix, lasting=Result(question, Verdict.UNKNOWN, text))
+        return replace(fix, lasting=may_not_last(question, text))
     if fix.edits_workloads:
         lasts = replace(lasts, summary=f"if new gangs get the same change: {lasts.summary}")
     if not trial.part:
         return replace(fix, lasting=lasts)
     gangs = tuple(after.cluster.gangs())
     text = f"it holds for gangs like {sample(list(gangs), 3)} ({lasts.summary}), but other gangs were not examined"
-    return replace(fix, lasting=Result(question, Verdict.UNKNOWN, text), lasts_for=gangs)
+    return replace(fix, lasting=may_not_last(question, text), lasts_for=gangs)
 
 
 def _never_starts(diagnosis: Diagnosis | None) -> bool:

@@ -213,7 +213,7 @@ class _PlanSearch:
                     return Failure(f"the disruption budget {budget} allows no more", pods=(pod.name,))
         return None
 
-    def _doubts(self, gang: str, pods: Sequence[RunningPod]) -> Iterator[str]:
+    def _doubts(self, gang: str, pods: Sequence[RunningPod]) -> Iterator[str | None]:
         cluster = self._model.cluster
         support = Support(cluster, (*cluster.caveats, *self._known.caveats, *self._model.caveats))
         yield support.against_start(gang) or support.against_starting_now(gang)

@@ -3,7 +3,9 @@
 from collections.abc import Iterable, Iterator
 
 from gangproof.analysis.diagnosis import Outlook
+from gangproof.analysis.doubt_kinds import DoubtCode
 from gangproof.analysis.verification.results import Event, Question, Result, Step, Verdict, Verification, Violation
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.systems.ray.demand import CONSTRAINT, RayAnalysis
 from gangproof.systems.ray.forecast import Fate, Starts, describe
 from reference.cluster import Caveat, Reason, ReasonCode
@@ -125,5 +127,6 @@ class _Verifier:
             for each in self._caveats
             if each.code is CaveatCode.PARTIAL_RAY_LIST and question is not Question.QUOTA
         )
-        doubt = next(iter((*doubts, *cut)), "")
-        return Result(question, Verdict.UNKNOWN if doubt else Verdict.HOLDS, doubt or proof, caveats=self._caveats)
+        if doubt := next(iter((*doubts, *cut)), ""):
+            return Result.unknown(question, Diagnostic(DoubtCode.RAY_DEMAND, doubt), caveats=self._caveats)
+        return Result(question, Verdict.HOLDS, proof, caveats=self._caveats)

@@ -28,7 +28,7 @@ def stored(tmp_path, document):
 def test_a_caveat_blocks_unless_it_says_otherwise():
     assert Support(CLUSTER, [Caveat("affinity", "why", "job")]).against_start("job") == "why"
     evicting = Support(CLUSTER, [Caveat("anything", "why", effects=Effect.EVICTS)])
-    assert (evicting.against_start("job"), list(evicting.eviction_doubts())) == ("", ["why"])
+    assert (evicting.against_start("job"), list(evicting.eviction_doubts())) == (None, ["why"])
 
 
 def test_one_effect_does_not_hide_another():

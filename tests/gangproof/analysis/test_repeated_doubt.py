@@ -2,17 +2,19 @@
 
 import pytest
 
+from gangproof.analysis.doubt_kinds import doubt_from
 from gangproof.analysis.outlook_results import Diagnosis, OutlookAnswer
 from gangproof.analysis.start_status import Start, StartStatus
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import Caveat, Reason, ReasonCode
 
 
-@pytest.mark.parametrize(("of_reason", "is_stated"), [("a plugin is not modelled", False), ("a node may come", True)])
-def test_only_the_same_doubt_is_left_out(of_reason: str, is_stated: bool) -> None:
-    answer = OutlookAnswer.in_doubt("It waits", "a plugin is not modelled")
+@pytest.mark.parametrize(("subject", "is_stated"), [("plugin", False), ("autoscaler", True)])
+def test_only_the_same_doubt_is_left_out(subject: str, is_stated: bool) -> None:
+    answer = OutlookAnswer.in_doubt("It waits", doubt_from(Caveat("plugin", "a plugin is not modelled")))
     gang = Diagnosis(
         "train", Reason("no quota", ReasonCode.QUOTA), answer.outlook, answer.advice, doubted=answer.doubted
     )
-    gang = gang.with_status(StartStatus(Start.UNKNOWN, of_reason))
+    doubt = doubt_from(Caveat(subject, "the same or another doubt, in any words"))
+    gang = gang.with_status(StartStatus(Start.UNKNOWN, doubt.message, doubt=doubt))
     assert "a plugin is not modelled" in gang.advice
     assert ("a plugin is not modelled" in gang.advice_after_reason) is is_stated
