@@ -13,6 +13,7 @@ from gangproof.inputs.in_memory import is_given, rows_of
 from gangproof.inputs.kinds import Nodes, Table, cluster_in, parts_of
 from gangproof.inputs.loading import Input, JobTable, Loaded, paths_of, pieces_of, reading
 from gangproof.inputs.objects import name_of_cluster
+from gangproof.inputs.table_folders import with_folder_opened
 from gangproof.runtime.errors import UsageError
 from reference.parsing.memory import collector_paused
 from reference.parsing.tables import TableText
@@ -35,6 +36,7 @@ def with_table(
     shared_gpus: bool = False,
 ) -> Input:
     """Return the cluster of a table of jobs, or else that of ``source``. Use it within ``pipes_read_once``."""
+    source, nodes = with_folder_opened(source, nodes)
     has_nodes = is_given(nodes)
     parts = parts_of(source, columns, expects_jobs=has_nodes or bool(columns))
     if parts.cluster and has_nodes:
@@ -66,6 +68,7 @@ def with_table(
 
 def with_given_table(source: Input, nodes: Nodes, columns: Mapping[str, str] | None, system: str | None) -> Input:
     """Like ``with_table``, for a function about manifests. It takes a file for a table only beside ``nodes``."""
+    source, nodes = with_folder_opened(source, nodes)
     pieces = pieces_of(source)
     if is_given(nodes) or columns or any(rows_of(piece) is not None for piece in pieces):
         return with_table(pieces, nodes, columns, system)

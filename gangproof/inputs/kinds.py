@@ -53,9 +53,12 @@ def parts_of(source: Input | Table, columns: Mapping[str, str] | None, *, expect
     paths = paths_of(others) if others or not tables else []
     files = [path for path in paths if not _is_manifest(path)]
     if not (expects_jobs and len(paths) == 1 and not tables):
-        files = list(filter(_has_jobs, files))
+        files = list(filter(is_plain_table, files))
     if len(names := [*files, *[_IN_MEMORY] * len(tables)]) > 1:
-        raise UsageError(f"{names[0]} and {names[1]} are both tables; give one of jobs, and any of nodes as `nodes`")
+        raise UsageError(
+            f"{names[0]} and {names[1]} are both tables, but only one table can have the jobs. Give the table of "
+            "nodes as `nodes`"
+        )
     jobs = table_text([*files, *tables][0], columns) if names else None
     return Parts([path for path in paths if path not in files] or None, jobs, tuple(paths))
 
@@ -99,8 +102,8 @@ def _is_manifest(path: str) -> bool:
     return is_folder or path.startswith("<") or content_suffix(path) in _MANIFEST_SUFFIXES
 
 
-def _has_jobs(path: str) -> bool:
-    """The lists of openb, and unreadable files, go to the reader of clusters."""
+def is_plain_table(path: str) -> bool:
+    """Return whether a file is a table. The lists of openb, and unreadable files, go to the reader of clusters."""
     from reference.cluster_tables.slurm_jobs import is_squeue
     from reference.manifests.openb import recognise
     from reference.simulation.traces.read import is_trace, text_of

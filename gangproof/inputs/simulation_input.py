@@ -14,6 +14,7 @@ from gangproof.inputs.node_reading import node_table, refuse_node_columns, split
 from gangproof.inputs.objects import name_of_objects
 from gangproof.inputs.planned_nodes import with_planned_nodes
 from gangproof.inputs.setups import Setups
+from gangproof.inputs.table_folders import with_folder_opened
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
@@ -91,6 +92,8 @@ def read_inputs(
     if isinstance(settings, Mapping):
         settings = name_of_objects([{MARK: SETTINGS_FORMAT, **settings}], "settings")
     given = read_settings(None if settings is None else os.fspath(settings), 0)
+    if cluster is not None:
+        cluster, nodes = with_folder_opened(cluster, nodes)
     of_cluster = cluster_in(nodes)
     if of_cluster is not None:
         cluster = pieces_of([of_cluster, cluster])

@@ -97,14 +97,14 @@ def _caveat_line(alike: Sequence[Caveat]) -> str:
     """The texts differ at most in the name of their gang."""
     names, text = [each.gang for each in alike], alike[0].text
     opening = "for example, " if text != alike[-1].text else ""
-    return f"caveat for {sample(names)}: {opening}{text}" if all(names) else f"caveat: {text}"
+    return f"note on {sample(names)}: {opening}{text}" if all(names) else f"note: {text}"
 
 
 def caveat_list(caveats: Sequence[Caveat], limit: int | None = None) -> Lines:
     """Return one paragraph for each caveat. With a ``limit``, those that can change an answer come first."""
     lines = caveat_lines(doubts_first(caveats) if limit else caveats)
     left = len(lines) - (limit := limit or MAX_ROWS)
-    rest = [Hint(f"... and {counted(left, 'more caveat')}", command="--json lists all")] if left > 0 else []
+    rest = [Hint(f"... and {counted(left, 'more note')}", command="--json lists them all")] if left > 0 else []
     return Lines([*map(one_line, lines[:limit]), *rest])
 
 
@@ -133,7 +133,7 @@ VALIDATION_KEY: Final = Key(
 
 def validation_line(has_unapplied_manifests: bool) -> Block:
     """Return a paragraph that says that an API server may refuse manifests for reasons that we do not know."""
-    text = "other validation of new manifests (try a server-side dry run)"
+    text = "whether the API server accepts these manifests (try a dry run)"
     return Labelled("not checked", text) if has_unapplied_manifests else ""
 
 

@@ -156,7 +156,7 @@ def test_rays_answer_says_that_autoscaling_is_off(tmp_path, capsys):
     caveats = gangproof.to_json(gangproof.schedule(folder, "ray"))["caveats"]
     assert [each["subject"] for each in caveats] == ["enableInTreeAutoscaling"]
     assert run(["schedule", str(folder), "--policy", "ray"]) == 0
-    assert "caveat: enableInTreeAutoscaling" in capsys.readouterr().out
+    assert "note: enableInTreeAutoscaling" in capsys.readouterr().out
 
 
 def test_a_keyword_goes_to_the_spec_first():

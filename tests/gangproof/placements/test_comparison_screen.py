@@ -44,9 +44,9 @@ def test_two_losses_with_many_caveats_fit_a_screen(tmp_path, capsys):
     text = " ".join(" ".join(lines).split())
     assert all(app.name in text for app in gangs)
     assert "unknown" in text.replace("version unknown", "")
-    assert "caveat" in text
+    assert "note" in text
     assert run(["compare", str(file), "--verbose"]) == 0
-    notes = " ".join("".join(capsys.readouterr()).split()).split("caveat for")[1:]
+    notes = " ".join("".join(capsys.readouterr()).split()).split("note on")[1:]
     assert sorted(int(re.search(r"number (\d+)", note)[1]) for note in notes) == list(range(12))
 
 

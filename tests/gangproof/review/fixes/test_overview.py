@@ -135,7 +135,7 @@ def test_gangs_that_start_in_the_likeliest_order_share_one_item():
 def test_caveats_that_differ_only_in_the_name_share_a_line():
     caveats = [Caveat("x", f"what {name} does is assumed", name) for name in "ab"]
     first, second = caveat_lines([*caveats, Caveat("x", "what d does is assumed", "c")])
-    assert (first.startswith("caveat for a, b:"), second.startswith("caveat for c:")) == (True, True)
+    assert (first.startswith("note on a, b:"), second.startswith("note on c:")) == (True, True)
 
 
 def test_a_caution_of_both_sides_is_given_once():
