@@ -46,8 +46,7 @@ def missing(names):
 
 @pytest.mark.extended
 def test_every_name_in_the_docs_exists():
-    # The upgrade steps name what has gone.
-    names = {name for page in PAGES if page.name != "upgrading.md" for name in names_in(code_of(page))}
+    names = {name for page in PAGES for name in names_in(code_of(page))}
     assert {"gangproof.check", "model.language.Machine"} <= names
     assert missing(names) == []
 
