@@ -32,6 +32,7 @@ myst_heading_anchors = 4
 HERE = Path(__file__).parent
 LINK = re.compile(r"\[(?P<text>[^\]\n]+)\]\((?P<target>[^)\s#:]+)\)")
 SUBPAGES = {
+    "docs/upgrading": ["/CHANGELOG"],
     "docs/install": ["/examples/README", "/examples/*/README"],
     "docs/results/findings": ["/specs/reproducing", "/solver_placement/small_scope/README"],
     "docs/specs/verifying": ["/model/explore/README"],
@@ -72,7 +73,7 @@ def navigation() -> str:
 
 
 def prepare(app: Sphinx, name: str, source: list[str]) -> None:
-    """Add what only the site has to a page: drawings, navigation, docstrings and the help of the commands."""
+    """Add what only the site has to a page: drawings, navigation and the help of the commands."""
     folder = (Path(app.srcdir) / name).parent
     page = LINK.sub(lambda link: link["text"] if (folder / link["target"]).is_dir() else link[0], source[0])
     page = with_drawings(page)
@@ -82,8 +83,6 @@ def prepare(app: Sphinx, name: str, source: list[str]) -> None:
         page += toctree(SUBPAGES[name])
     if re.fullmatch(r"specs/\w+/README", name) and len(list(folder.rglob("*.md"))) > 1:
         page += toctree(["**"])
-    if name == "docs/reference/python":
-        page += runpy.run_path(str(HERE / "api_reference.py"))["sections"]()
     if name == "docs/reference/commands":
         page += runpy.run_path(str(HERE / "command_reference.py"))["sections"]()
     source[0] = page
