@@ -15,7 +15,7 @@ from specs._support.design_rules import description
 
 def heading(spec: str, parameters: Mapping[str, object], subject: str) -> str:
     """Return the first line of an answer, which says what it is about."""
-    return with_subject(instance_text(spec, parameters), subject)
+    return with_subject(f"spec: {instance_text(spec, parameters)}", subject)
 
 
 def spec_line(spec: str, subject: str) -> Lines:
@@ -31,12 +31,12 @@ def instance_text(spec: str, parameters: Mapping[str, object]) -> str:
 def claim_sentences(of: PropertyVerdict, *, is_in_headline: bool = False) -> list[str]:
     """Return what a property with a trace expects. With ``is_in_headline``, the line above has named it."""
     if of.trace is None:
-        return [f"{of.name}: there is no trace; {of.how}"]
+        return [f"There is no run to show for {of.name} ({of.outcome.value}: {of.how})."]
     claim, *cited = description(of.doc, of.file, is_varied=of.is_varied) or [of.trace.claim]
     if is_in_headline:
-        return [f"Expected: {claim}", *cited] if claim and of.name not in BUILT_IN_CLAIMS else cited
+        return [f"The property says: {claim}", *cited] if claim and of.name not in BUILT_IN_CLAIMS else cited
     verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"
-    return [f"This run {verb} {of.name}{f': {claim}' if claim else ''}", *cited]
+    return [f"This run {verb} {of.name}{f', which says: {claim}' if claim else '.'}", *cited]
 
 
 def run_blocks(of: PropertyVerdict, *, verbose: bool = False) -> Iterator[Block]:
@@ -48,7 +48,7 @@ def run_blocks(of: PropertyVerdict, *, verbose: bool = False) -> Iterator[Block]
     if verbose and of.trace.story:
         yield run_of(of.trace, as_table=True)
     if of.note is not None:
-        yield f"Note on this trace: {of.note}."
+        yield f"Note on this run: {of.note}."
 
 
 def main_table(main: Sequence[MainVerdict]) -> Block:
@@ -70,14 +70,15 @@ def all_properties(properties: Sequence[PropertyVerdict]) -> Details:
 
 
 def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None, option: str) -> Block:
-    """Name the violated properties other than ``told``. The command's ``option`` shows the trace of one."""
+    """Name the violated properties other than ``told``. The command's ``option`` shows the run of one."""
     others = [p.name for p in properties if p.outcome is Outcome.VIOLATED and (told is None or p.name != told.name)]
     if not others:
         return ""
+    which = "its run" if len(others) == 1 else "the run of the first"
     return Hint(
         f"Also violated: {', '.join(others)}",
-        command=f"{option} shows the trace",
-        python='result["NAME"] shows the trace',
+        command=f"To see {which}, add {option.replace('NAME', others[0])}",
+        python=f'To see {which}, print result["{others[0]}"]',
     )
 
 
@@ -87,11 +88,12 @@ def others_text(properties: Sequence[PropertyVerdict]) -> Block:
     for outcome in (Outcome.HOLDS, Outcome.UNKNOWN, Outcome.VACUOUS):
         names = [result.name for result in properties if result.outcome is outcome]
         if names and outcome is Outcome.HOLDS:
-            counts.append(counted(len(names), "property holds", "properties hold"))
+            counts.append(counted(len(names), "other property holds", "other properties hold"))
         elif names:
-            subject = " and ".join(names) if len(names) <= 2 else f"{len(names)}{'' if counts else ' properties'}"
-            counts.append(f"{subject} {'is' if len(names) == 1 else 'are'} {outcome.value}")
-    return _with_pointer(", ".join(counts)) if counts else ""
+            subject = " and ".join(names) if len(names) <= 2 else f"{len(names)} properties"
+            state = "undecided" if outcome is Outcome.UNKNOWN else "not put to the test"
+            counts.append(f"{subject} {'is' if len(names) == 1 else 'are'} {state}")
+    return _with_pointer(", and ".join(counts)) if counts else ""
 
 
 def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict]) -> Block:
@@ -104,7 +106,7 @@ def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainV
 
 
 def _with_pointer(counts: str) -> Hint:
-    return Hint(counts, command="--verbose lists them all")
+    return Hint(counts, command="To list all properties, add --verbose")
 
 
 def warning_lines(warnings: Iterable[str]) -> Lines:
@@ -115,8 +117,8 @@ def warning_lines(warnings: Iterable[str]) -> Lines:
 def changes_in_force(changes: Sequence[str]) -> Block:
     """Return the changes that the cells of a notebook have made to a machine, if there are any."""
     title = (
-        "Changes in force. If no cell shows one of them any more, run the cell that creates the machine again, "
-        "and the cells below it."
+        "Your notebook has made these changes to the spec. If you have since removed one of them, run the cell that "
+        "creates the spec again, and then the cells below it."
     )
     return Only(Medium.TERMINAL | Medium.NOTEBOOK, [Section(title, [Lines(changes)])] if changes else [])
 
@@ -125,5 +127,5 @@ def exclusion_lines(exclusion: Exclusion) -> Lines:
     """Return the advice on how to leave out the set of a violation."""
     lines: list[Block] = []
     if exclusion.missing_actions:
-        lines.append(f"In this set, {listed_briefly(exclusion.missing_actions)} can never happen.")
+        lines.append(f"In this configuration, {listed_briefly(exclusion.missing_actions)} can never happen.")
     return Lines([*lines, Section(exclusion.advice, [Code(exclusion.code)])])

@@ -28,7 +28,10 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
     instance = instance_for(spec, "`scopes`")
     if are_required and not instance.machine.scopes:
         example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
-        raise UsageError(f"{' '.join(instance.arguments)} declares no scopes; a spec declares one with {example}")
+        raise UsageError(
+            f"{' '.join(instance.arguments)} declares no configurations for `scopes` to check. "
+            f"Declare one in the spec with {example}"
+        )
     known = signature_of(instance.function).parameters
     found = [(DEFAULT_SCOPE, instance)]
     for scope in instance.machine.scopes:
@@ -36,8 +39,8 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
             if not are_required:
                 continue
             raise UsageError(
-                f"the scope {scope.name} sets {missing[0]}, which is no parameter of {instance.name}; "
-                "the function of a variation must take **sizes and pass them to its spec"
+                f"the declared configuration {scope.name} sets {missing[0]}, but {instance.name} has no such "
+                f"parameter. Let {instance.name} take **sizes, and pass them to the spec that it changes"
             )
         assignments = assignments_in(scope, instance.assignments)
         try:
@@ -46,7 +49,8 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
         except (SpecError, SpecLoadError) as error:
             if (instance.assignments and not are_required) or _is_excluded(scope, instance, BuildFailure(error)):
                 continue
-            raise SpecLoadError(f"in the scope {scope.name} ({' '.join(assignments)}): {error}") from None
+            where = f"in the declared configuration {scope.name} ({' '.join(assignments)})"
+            raise SpecLoadError(f"{where}: {error}") from None
         found.append((scope, scoped))
     return found
 
@@ -87,13 +91,14 @@ def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]], *, are_requi
                 continue
             is_rejected = False
             if not scope.parameters.keys() <= known.keys():
-                why = f"to check it, let {instance.name} take **sizes and pass them on"
+                why = f"To check it, let {instance.name} take **sizes and pass them on"
             elif names := _needing_a_tuple(scope, instance):
-                why = f"to check it, declare `{names[0]}: int | tuple[int, ...]`"
+                why = f"To check it, declare `{names[0]}: int | tuple[int, ...]`"
             else:
-                why = f"it does not fit {' '.join(instance.assignments) or 'the defaults of the variation'}"
+                given = " ".join(instance.assignments) or "the defaults of the variation"
+                why = f"The spec rejects it together with {given}"
                 is_rejected = True
-            message = f"the scope {scope.name} was not checked; {why}"
+            message = f"the declared configuration {scope.name} was not checked. {why}"
             warnings.append(
                 Diagnostic(ResultCode.SCOPE_NOT_CHECKED, message, is_doubt=are_required and not is_rejected)
             )

@@ -1,52 +1,56 @@
-"""The headline and the remarks of a verdict of `check`. The terminal, the notebook and the page share them."""
+"""The headline and the remarks of a verdict of `check`. The terminal, the notebook and the page share them.
 
-from collections.abc import Iterator
+The code says *set* for a set of values of the spec's parameters, and *draw* for a set that the checker picks. Answers
+say "configuration" and "random configuration".
+"""
+
+from collections.abc import Container, Iterator
 
 from gangproof.output.document import Block, Hint
-from gangproof.runtime.diagnostic import first_doubt
+from gangproof.runtime.deadline import StopReason
+from gangproof.runtime.diagnostic import Diagnostic, first_doubt
+from gangproof.runtime.english import counted
 from model.language import Machine
-from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
+from model.language.terms.properties import DEADLOCK_FREE
 from model.results.basis import Basis
 from model.results.covered import Covered, in_sets
-from model.results.drawn import Draws
+from model.results.drawn import Draws, SmallValues
 from model.results.leading import traced_violations
 from model.results.main_properties import why_unprovable
 from model.results.property_verdict import OUT_OF_DATE
 from model.results.trace import in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
-from model.results.wording import assignment, format_values, listed, listed_briefly
+from model.results.wording import format_values, listed, listed_briefly
 
 _FEW_SETS = 50
 """Fewer would often miss a fault that one set in twenty has."""
 _MORE_DRAWS = 4
 """The factor to suggest if the draws ran out of work."""
+_LIMITS = {
+    StopReason.TIME_LIMIT: "time_limit",
+    StopReason.STATE_LIMIT: "max_states",
+    StopReason.MEMORY_LIMIT: "max_memory",
+}
+"""The option that raises each limit."""
 
 
 def finding_text(verdict: Verdict, shown: str | None = None) -> str:
     """Return what follows the outcome in a headline. If ``shown`` is violated, it is about that property."""
     told = told_violation(verdict, shown)
-    finding = told.name if told is not None else reason_of(verdict) or holding_text(verdict)
+    if told is not None:
+        sentences = _violation(verdict, told)
+    elif verdict.outcome is Outcome.HOLDS:
+        sentences = _holding(verdict)
+    elif verdict.outcome is Outcome.UNKNOWN:
+        sentences = [_undecided(verdict), _searched_in_vain(verdict)]
+    else:
+        sentences = [_untested(verdict), _searched_in_vain(verdict)]
+    if verdict.ranges is not None and told is None:
+        sentences.append(verdict.ranges.omitted_defaults)
     if verdict.assumption:
-        finding += f" (assuming {verdict.assumption})"
-    if verdict.draws is not None:
-        finding += _draws_text(verdict, verdict.draws, told)
-    elif verdict.ranges is not None:
-        finding += _ranges_text(verdict, verdict.ranges, told)
-    elif told is not None:
-        finding += f". {what_happens(told)}"
-    if verdict.outcome is Outcome.HOLDS and verdict.ranges is None:
-        finding += _not_everywhere(verdict)
-    return f"{finding}. {verdict.caution}" if verdict.caution else finding
-
-
-def _not_everywhere(verdict: Verdict) -> str:
-    """Name the properties that were asked for by name, and that some scope or drawn set does not declare."""
-    lacking = set(verdict.draws.exceptions.lacking if verdict.draws else ())
-    for part in verdict.scopes:
-        lacking |= set(verdict.selection.names) - {result.name for result in part.verdict.properties}
-    goals = {result.name for result in verdict.properties if result.kind == "sometimes"}  # one set is enough for those
-    names = [name for name in dict.fromkeys(verdict.selection.names) if name in lacking and name not in goals]
-    return f". Not every set declares {listed_briefly(names)}" if names else ""
+        sentences.append(f"This assumes {verdict.assumption}")
+    sentences += [_other_switches(verdict, told), verdict.caution]
+    return ". ".join(filter(None, sentences))
 
 
 def told_violation(verdict: Verdict, shown: str | None = None) -> PropertyVerdict | None:
@@ -56,6 +60,18 @@ def told_violation(verdict: Verdict, shown: str | None = None) -> PropertyVerdic
     return next(iter(traced_violations([verdict[shown]] if shown else [])), verdict.leading_violation)
 
 
+def reason_of(verdict: Verdict) -> str:
+    """Return a short reason for the outcome, or nothing for HOLDS."""
+    if (first := told_violation(verdict)) is not None:
+        return f"{first.name}. {what_happens(first)}"
+    if verdict.outcome is Outcome.UNKNOWN:
+        return _limit_reached(verdict) or _undecided(verdict)
+    return _untested(verdict) if verdict.outcome is Outcome.VACUOUS else ""
+
+
+# ---- VIOLATED
+
+
 def what_happens(violation: PropertyVerdict) -> str:
     """Return a sentence on the counterexample of a property, without its full stop."""
     trace = violation.trace
@@ -63,225 +79,317 @@ def what_happens(violation: PropertyVerdict) -> str:
     lead_in = len(trace) if trace.loop_start is None else trace.loop_start
     when = f"After {in_steps(lead_in)}" if lead_in else "From the start"
     if lead_in < len(trace):
-        return f"{when}, a loop of {in_steps(len(trace) - lead_in)} repeats for ever"
+        return f"{when}, the system can repeat a loop of {in_steps(len(trace) - lead_in)} for ever"
     if trace.loop_start is not None:
-        return f"{when}, the run may stay as it is for ever"
+        return f"{when}, the system can stay as it is for ever"
     if violation.name == DEADLOCK_FREE:
-        return f"{when}, the run is stuck: work remains, and no action can happen"
+        return f"{when}, the system is stuck: work remains, but no action can happen"
     if trace.steps and trace.steps[-1].fault is not None:
-        return f"Step {len(trace)} is an error in the spec"
+        return f"The spec has an error in step {len(trace)} of a run, {trace.steps[-1].call}"
     if violation.kind == "possible":
-        return f"{when}, no run can reach that goal"
-    return f"Step {len(trace)} breaks it" if trace.steps else "It is false from the start"
+        return f"{when}, the goal of the property can no longer be reached"
+    if not trace.steps:
+        return "The property is false from the start"
+    return f"{trace.steps[-1].call} breaks the property in step {len(trace)} of a run"
 
 
-def _ranges_text(verdict: Verdict, covered: Covered, told: PropertyVerdict | None) -> str:
-    """Say where the fault is and how common, or else which sets the outcome is about."""
-    if told is not None and (part := verdict.scope_of(told)) is not None:
-        share = covered.share(told.name)
-        return f" at {part.scope.name}. {what_happens(told)}" + (f". {share}" if share else "")
-    lead = ". No fault in" if verdict.outcome is Outcome.UNKNOWN else ", for"
-    text = f"{lead} {covered.extent}{covered.not_everywhere}"
-    return f"{text}. {covered.omitted_defaults}" if covered.omitted_defaults else text
+def _violation(verdict: Verdict, told: PropertyVerdict) -> list[str]:
+    sentences = [f"{told.name} does not hold{_where_violated(verdict, told)}", what_happens(told)]
+    if verdict.ranges is not None:
+        sentences.append(verdict.ranges.share(told.name))
+    if verdict.draws is not None and told.is_known:
+        sentences.append(f"No other violation was found {_searched_by_draws(verdict, verdict.draws)}")
+    return sentences
 
 
-def _draws_text(verdict: Verdict, draws: Draws, told: PropertyVerdict | None) -> str:
-    """Say where the fault is, or else how much was covered."""
-    text = ""
+def _where_violated(verdict: Verdict, told: PropertyVerdict) -> str:
+    """Name the set of a violation, if the checker has chosen it."""
     part = verdict.scope_of(told)
-    if told is not None and part is not None:
-        sizes = format_values(part.verdict.changed_parameters)
-        text = f" at {sizes}" if sizes else ""
-        if any(p.name == told.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
-            text += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
-    if told is not None:
-        text += f". {what_happens(told)}{_others_text(verdict, told)}"
-    if verdict.outcome is Outcome.HOLDS:
-        text += _holding_in_draws(verdict, draws)
-    elif told is None or told.is_known:
-        text += f". No {'fault' if told is None else 'other fault'} {_searched_by_draws(verdict, draws)}"
-    # Each switch selects another design, so the headline names all that have a fault.
+    if part is None or not verdict.has_chosen_sets:
+        return ""
+    if verdict.ranges is not None:
+        return f" with {part.scope.name}"
+    sizes = format_values(part.verdict.changed_parameters)
+    text = f" with {sizes}" if sizes else ""
+    if any(p.name == told.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
+        text += f", although it holds at the {'given' if verdict.changed_parameters else 'default'} sizes"
+    return text
+
+
+def _other_switches(verdict: Verdict, told: PropertyVerdict | None) -> str:
+    """Each switch selects another design, so the headline names all that have a fault."""
+    if verdict.draws is None:
+        return ""
+    part = verdict.scope_of(told)
     here = part.command if part is not None else None
-    causes = [violation.cause for violation in draws.undeclared if violation.command != here]
-    return f"{text}. There is also a violation with {' or '.join(dict.fromkeys(causes))}" if causes else text
+    causes = [violation.cause for violation in verdict.draws.undeclared if violation.command != here]
+    return f"There is also a violation with {' or '.join(dict.fromkeys(causes))}" if causes else ""
 
 
-def _others_text(verdict: Verdict, told: PropertyVerdict) -> str:
-    names = named_beside(verdict, told)
-    return f". Also violated: {listed_briefly(names)}" if names else ""
+# ---- HOLDS
 
 
-def named_beside(verdict: Verdict, told: PropertyVerdict) -> list[str]:
-    """Return the further violations in the headline of draws. The last come first, as a variation adds those."""
-    violated = (result for result in traced_violations(verdict.properties) if verdict.draws and not result.is_known)
-    return [result.name for result in violated if result.name not in (told.name, *BUILT_IN)][::-1]
-
-
-def _holding_in_draws(verdict: Verdict, draws: Draws) -> str:
-    small, sampled = draws.small_values, _sampled(verdict, draws)
-    if small is not None and not small.violated:
-        return f", for {small.extent}"
-    if sampled < _FEW_SETS:
-        text = f", but only in {in_sets(sampled)}{draws.how_far}"
+def _holding(verdict: Verdict) -> list[str]:
+    names = list(dict.fromkeys(verdict.selection.names))
+    holds = f"{listed(names)} hold" if len(names) > 1 else f"{names[0] if names else 'every property'} holds"
+    if verdict.ranges is not None:
+        return [f"{holds} for {_in_ranges(verdict.ranges)}", _unchanged_text(verdict, verdict.ranges.ranges)]
+    if verdict.draws is not None:
+        return [*_holding_in_draws(verdict, verdict.draws, holds), _not_everywhere(verdict)]
+    if verdict.scopes:
+        where = f" in the {in_sets(len(verdict.scopes))} that the spec declares"
     else:
-        text = f", in a sample of {in_sets(sampled)}{draws.how_far}"
+        sizes = _sizes(verdict)
+        where = f" for the configuration {sizes}" if sizes else ""
+    return [holds + where, _states_text(verdict), _not_everywhere(verdict)]
+
+
+def _sizes(verdict: Verdict, without: Container[str] = ()) -> str:
+    """The parameters that are numbers or lists, as on a command line."""
+    parameters = verdict.parameters.items()
+    return format_values(
+        {name: value for name, value in parameters if type(value) in (int, list) and name not in without}
+    )
+
+
+def _states_text(verdict: Verdict) -> str:
+    count = verdict.coverage.distinct_states
+    states = "the only state" if count == 1 else f"all {count:,} states"
+    up_to = f", up to symmetry of {verdict.coverage.symmetry}" if verdict.coverage.symmetry else ""
+    return f"The check covered {states} that the system can reach{up_to}"
+
+
+def _in_ranges(covered: Covered) -> str:
+    return covered.extent + covered.not_everywhere
+
+
+def _unchanged_text(verdict: Verdict, ranges: Container[str]) -> str:
+    sizes = _sizes(verdict, without=ranges)
+    return f"The other parameters are {sizes}" if sizes else ""
+
+
+def _not_everywhere(verdict: Verdict) -> str:
+    """Name the properties that were asked for by name, and that some scope or drawn set does not declare."""
+    lacking = set(verdict.draws.exceptions.lacking if verdict.draws else ())
+    for part in verdict.scopes:
+        lacking |= set(verdict.selection.names) - {result.name for result in part.verdict.properties}
+    goals = {result.name for result in verdict.properties if result.kind == "sometimes"}  # one set is enough for those
+    names = [name for name in dict.fromkeys(verdict.selection.names) if name in lacking and name not in goals]
+    return f"The spec does not declare {listed_briefly(names)} in every configuration" if names else ""
+
+
+def _holding_in_draws(verdict: Verdict, draws: Draws, holds: str) -> list[str]:
+    small = draws.small_values
+    if small is not None and not small.violated:
+        return [f"{holds} for {_in_small_values(verdict, small)}"]
+    sentences = [f"{holds} in {_sample(verdict, draws)}"]
     if small is not None:
-        return f"{text}. All but {listed(small.violated)} hold for {small.extent}"
-    return f"{text}. {_advice_on_ranges(draws)}" if sampled < _FEW_SETS and draws.small_ranges else text
+        sentences.append(f"All properties except {listed(small.violated)} hold for {_in_small_values(verdict, small)}")
+    return sentences
 
 
-def _searched_by_draws(verdict: Verdict, draws: Draws) -> str:
-    small, sampled = draws.small_values, _sampled(verdict, draws)
-    already_violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
-    if small is not None and already_violated.issuperset(small.violated):
-        return f"for {small.extent}"
-    return f"in {'only' if sampled < _FEW_SETS else 'a sample of'} {in_sets(sampled)}{draws.how_far}"
+def _in_small_values(verdict: Verdict, small: SmallValues) -> str:
+    """The sets in which every value was tried, with the parameters that have stayed the same in them."""
+    sizes = _sizes(verdict, without={*small.ranges, *small.derived, *small.fixed})
+    kept = " ".join(filter(None, [sizes, format_values(small.fixed)]))
+    return f"{small.extent}, with {kept}" if kept else small.extent
 
 
 def _sampled(verdict: Verdict, draws: Draws) -> int:
     return sum(part.verdict.coverage.complete for part in verdict.scopes) + draws.sampled
 
 
-def _advice_on_ranges(draws: Draws) -> str:
-    return f"To cover every small value, give {format_values(draws.small_ranges)} in place of the draws"
+def _sample(verdict: Verdict, draws: Draws) -> str:
+    count = _sampled(verdict, draws)
+    return f"a sample of {'only ' if count < _FEW_SETS else ''}{in_sets(count)}{draws.how_far}"
 
 
-def holding_text(verdict: Verdict) -> str:
-    """Return what a verdict of HOLDS is about."""
-    if verdict.selection.names:
-        return ", ".join(dict.fromkeys(verdict.selection.names))
-    return "every property"
+# ---- UNKNOWN and VACUOUS
 
 
-def reason_of(verdict: Verdict) -> str:
-    """Return a short reason for the outcome, or nothing for HOLDS."""
-    if (first := told_violation(verdict)) is not None:
-        return f"{first.name}. {what_happens(first)}"
-    if verdict.outcome is Outcome.UNKNOWN:
-        return _why_unknown(verdict)
-    return _why_vacuous(verdict) if verdict.outcome is Outcome.VACUOUS else ""
+def _limit_reached(verdict: Verdict) -> str:
+    if verdict.what_to_run:
+        return ""
+    return verdict.coverage.budget or (verdict.audit.vacuity and verdict.audit.vacuity.budget) or ""
 
 
-def _why_unknown(verdict: Verdict) -> str:
+def doubt_in_headline(verdict: Verdict) -> Diagnostic | None:
+    """Return the warning that has made the verdict UNKNOWN, if the headline quotes it."""
+    if verdict.outcome is not Outcome.UNKNOWN or verdict.what_to_run or _limit_reached(verdict):
+        return None
+    return first_doubt(verdict.warnings) if verdict.likely_mistake is None else None
+
+
+def _undecided(verdict: Verdict) -> str:
+    """Name the first cause of UNKNOWN."""
     if verdict.what_to_run:
         return OUT_OF_DATE + verdict.what_to_run
-    undecided = verdict.audit.vacuity.budget if verdict.audit.vacuity is not None else None
-    if limit := verdict.coverage.budget or undecided:
-        return limit
+    if limit := _limit_reached(verdict):
+        return f"the check ended before it was complete ({limit})"
     if verdict.likely_mistake is not None:
-        return f"a likely slip at {verdict.likely_mistake}"
-    return first_doubt(verdict.warnings) or "see below"
+        return f"no property is violated, but the spec has a likely mistake at {verdict.likely_mistake}"
+    if (doubt := doubt_in_headline(verdict)) is not None:
+        return f"no violation was found, but that may mean nothing: {doubt.rstrip('.')}"
+    undecided = [result for result in verdict.properties if result.outcome is Outcome.UNKNOWN]
+    if undecided:
+        names = [result.name for result in undecided if result.how == undecided[0].how]
+        return f"{listed_briefly(names)} could not be decided: {undecided[0].how}"
+    return "no violation was found, but a limit ended the search for parts of the spec that are never used"
 
 
-def _why_vacuous(verdict: Verdict) -> str:
-    vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
-    trivial = [p.name for p in vacuous if p.basis is Basis.TRIVIAL]
-    unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
-    silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]
-    clauses = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
-    clauses += [f"never entered: the when block at {at}" for at in verdict.audit.never_entered or ()]
-    clauses += [f"checks nothing: {', '.join(trivial)}"] if trivial else []
-    clauses += [f"never reached: {', '.join(unreached)}"] if unreached else []
-    clauses += verdict.audit.loose_ends
-    clauses += [f"not exercised: {', '.join(silent)}"] if silent else []
-    return "; ".join(clauses)
+def _searched_in_vain(verdict: Verdict) -> str:
+    """Say how far a search without a violation has looked, unless it has covered all that the user has asked for."""
+    if verdict.ranges is not None:
+        return f"No violation was found in {_in_ranges(verdict.ranges)}"
+    if verdict.draws is not None:
+        return f"No violation was found {_searched_by_draws(verdict, verdict.draws)}"
+    if not verdict.coverage.complete and verdict.coverage.distinct_states and not verdict.what_to_run:
+        return f"No violation was found in the {counted(verdict.coverage.distinct_states, 'state')} that it reached"
+    return ""
+
+
+def _searched_by_draws(verdict: Verdict, draws: Draws) -> str:
+    small = draws.small_values
+    already_violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
+    if small is not None and already_violated.issuperset(small.violated):
+        return f"for {_in_small_values(verdict, small)}"
+    return f"in {_sample(verdict, draws)}"
+
+
+def _untested(verdict: Verdict) -> str:
+    """Name the first cause of VACUOUS. An action that never happens usually explains all that follows it."""
+    if verdict.never_fired:
+        return f"the action {verdict.never_fired[0]} can never happen, so a part of the spec was not tested"
+    if verdict.audit.never_entered:
+        return f"the conditional block at {verdict.audit.never_entered[0]} never runs, so it was not tested"
+    first = vacuous_in_headline(verdict)
+    if first is None:
+        return f"no property is violated, but {listed(verdict.audit.loose_ends)}"
+    if first.basis is Basis.GOAL_NOT_REACHED:
+        return f"{first.name} describes a situation that the spec expects, but that no run reaches"
+    return f"{first.name} was not put to the test: {first.how}"
+
+
+def vacuous_in_headline(verdict: Verdict) -> PropertyVerdict | None:
+    """Return the property that the headline names as the cause of VACUOUS, if the cause is a property."""
+    if verdict.outcome is not Outcome.VACUOUS or verdict.never_fired or verdict.audit.never_entered:
+        return None
+    vacuous = (result for result in verdict.properties if result.outcome is Outcome.VACUOUS)
+    return min(vacuous, key=lambda result: result.basis is not Basis.TRIVIAL, default=None)
+
+
+# ---- below the headline
 
 
 def remarks(verdict: Verdict) -> Iterator[Block]:
-    """Yield what the verdict does not cover, and what to run next."""
+    """Yield what the verdict does not cover, and lastly what to run next."""
     if own := ",".join(verdict.inherited.own_properties_hold):
         yield Hint(
-            "Your own properties hold. What is vacuous is inherited",
-            command=f"--only {own} checks only yours",
-            python=f'only="{own}" checks only yours',
+            "Your own properties hold. The untested parts belong to the spec that you have changed",
+            command=f"To check only your properties, add --only {own}",
+            python=f'To check only your properties, pass only="{own}"',
         )
     if count := len(verdict.selection.left_out):
         violated = [result.name for result in verdict.selection.left_out if result.outcome is Outcome.VIOLATED]
         among = f" Violated among them: {', '.join(violated)}." if violated else ""
-        yield f"The selection leaves out {count} {'property' if count == 1 else 'properties'}.{among}"
+        yield f"Your selection leaves out {counted(count, 'property', 'properties')}.{among}"
     if verdict.background.see_also:
         yield verdict.background.see_also
     if verdict.draws is not None:
         yield from _remarks_on_draws(verdict, verdict.draws)
-    if verdict.ranges is not None:
+    elif verdict.ranges is not None:
         yield from _remarks_on_goals(verdict)
-        yield from _remarks_on_stuck_sets(verdict)
         yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
+        yield from _remarks_on_stuck_sets(verdict)
         if verdict.assumption and verdict.outcome is Outcome.HOLDS:
             yield advice_on_rule(verdict.scopes[0].machine)
-    elif verdict.outcome is Outcome.HOLDS:
-        yield from _remarks_on_sizes(verdict)
+    elif verdict.outcome is Outcome.HOLDS and (_sizes(verdict) or verdict.background.unchecked_scopes):
+        yield advice_on_draws("Other configurations were not checked")
+    if verdict.outcome is Outcome.UNKNOWN and verdict.coverage.stop_reason in _LIMITS:
+        yield _advice_on_limit(_LIMITS[verdict.coverage.stop_reason])
+
+
+def _advice_on_limit(option: str) -> Hint:
+    advice = "To get an answer, check smaller sizes, or raise"
+    return Hint(command=f"{advice} --{option.replace('_', '-')}", python=f"{advice} {option}")
 
 
 def advice_on_rule(machine: Machine) -> Hint:
     """How to test an assumption beyond the ranges."""
-    caution = "A rule that is right for small values may be unsafe beyond them"
+    caution = "An assumption that is enough for small values may not be enough for larger ones"
     if why_unprovable(machine):
-        return Hint(caution, command="test it with --draws 100 too", python="test it with draws=100 too")
-    return Hint(caution, command="test it with `prove --any` too", python="test it with prove and any_values=True too")
+        command, python = "use --draws 100", "pass draws=100"
+    else:
+        command, python = "use `prove --any`", "call prove with any_values=True"
+    advice = "To test that, {} in place of the ranges"
+    return Hint(caution, command=advice.format(command), python=advice.format(python))
 
 
 def advice_on_draws(covered: str) -> Hint:
     """Say what is ``covered``, and how to try other sizes."""
-    return Hint(covered, command="--draws 100 also tries others", python="draws=100 also tries others")
+    advice = "To try random configurations too,"
+    return Hint(covered, command=f"{advice} add --draws 100", python=f"{advice} pass draws=100")
 
 
 def _remarks_on_stuck_sets(verdict: Verdict) -> Iterator[Block]:
     told = verdict.leading_violation
     if told is not None and told.missing_actions:
-        yield f"In the set that breaks {told.name}, {listed_briefly(told.missing_actions)} can never happen."
-        advice = "If a gang cannot fit there, leave out such sets with {}, a rule for the parameters"
-        yield Hint(command=advice.format("--assume CONDITION"), python=advice.format('assume="CONDITION"'))
+        advice = "If that is because a gang cannot fit there, leave out such configurations with"
+        yield Hint(
+            f"In the configuration of this run, {listed_briefly(told.missing_actions)} can never happen",
+            command=f"{advice} --assume CONDITION",
+            python=f'{advice} assume="CONDITION"',
+        )
 
 
 def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:
     """One set decides a ``sometimes`` property, although the headline is about all."""
     goals = [p.name for p in verdict.properties if p.kind == "sometimes" and p.outcome is Outcome.HOLDS]
     if goals and verdict.outcome is Outcome.HOLDS:
-        yield f"{listed_briefly(goals)} can happen in some sets, but maybe not in all."
+        yield f"{listed_briefly(goals)} can happen in some configurations, but maybe not in all."
 
 
 def _remarks_on_draws(verdict: Verdict, draws: Draws) -> Iterator[Block]:
     if verdict.outcome is Outcome.VIOLATED:
         return
-    if draws.small_values is not None and not draws.small_values.violated:
+    small = draws.small_values
+    if small is not None:
+        yield from small.limits
+    if small is not None and not small.violated:
         yield from _remarks_on_goals(verdict)
-        yield f"Other sizes and values were only sampled, in {in_sets(_sampled(verdict, draws))}{draws.how_far}."
-    elif draws.small_values is None and draws.small_ranges and _sampled(verdict, draws) >= _FEW_SETS:
-        yield f"{_advice_on_ranges(draws)}."
-    if draws.ran_out_of == "work":
+        yield f"Beyond those values, the check tried {_sample(verdict, draws)}."
+    if verdict.outcome is Outcome.HOLDS and draws.not_drawn:
+        yield f"The check never varied {format_values(draws.not_drawn)}."
+    if draws.ran_out_of == "sets":
+        who = "the spec and the assumption allow" if verdict.assumption else "the spec accepts"
+        yield f"The check found only {in_sets(draws.explored, 'random')} that {who}, of the {draws.asked:,} asked for."
+    yield _next_step_after_draws(verdict, draws)
+
+
+def _next_step_after_draws(verdict: Verdict, draws: Draws) -> Block:
+    """Return the strongest check that is likely to finish."""
+    is_provable = not any(why_unprovable(part.machine) for part in verdict.scopes[:1])
+    is_cut_short = draws.ran_out_of == "work"
+    early = "The search ended early, because this spec is slow to check" if is_cut_short else ""
+    if verdict.outcome is Outcome.HOLDS and is_provable:
+        advice = "To prove the properties for every size,"
+        return Hint(early, command=f"{advice} use `prove --any`", python=f"{advice} call prove with any_values=True")
+    if draws.small_values is None and draws.small_ranges:
+        advice = f"To check every small value, give {format_values(draws.small_ranges)} in place of"
+        return Hint(early, command=f"{advice} --draws", python=f"{advice} draws")
+    if is_cut_short:
         more = _MORE_DRAWS * draws.asked
-        yield Hint(
-            f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} sets were drawn",
-            command=f"--draws {more} allows more",
-            python=f"draws={more} allows more",
+        return Hint(
+            early, command=f"To search longer, use --draws {more}", python=f"To search longer, pass draws={more}"
         )
-    elif draws.ran_out_of == "sets":
-        why = "the spec and the assumption allow" if verdict.assumption else "the spec accepts"
-        yield f"Only {draws.explored:,} of {draws.asked:,} sets were drawn, because no others were found that {why}."
+    return ""
 
 
 def draws_statistics(draws: Draws) -> str:
     """Return what each way of searching has covered, for ``--verbose``."""
-    text = f"Drawn and built: {in_sets(draws.explored)}, {draws.cut_short:,} cut short."
-    text += f" Screened: {in_sets(draws.screened)}."
+    text = f"The check built {in_sets(draws.explored, 'random')} of the {draws.asked:,} asked for"
+    text += f", and {draws.cut_short:,} of them had too many states to finish."
+    text += f" It searched {in_sets(draws.screened, 'similar')} without a build of their own."
     if (small := draws.small_values) is not None:
-        text += f" Decided: all {in_sets(small.sets)} of {format_values(small.ranges)}."
+        text += f" It decided all {in_sets(small.sets)} of {format_values(small.ranges)}."
     return text
-
-
-def _remarks_on_sizes(verdict: Verdict) -> Iterator[Block]:
-    if verdict.draws is not None:
-        if kept := [assignment(name, value) for name, value in verdict.draws.not_drawn.items()]:
-            yield f"Not drawn: {' '.join(kept)}."
-        if not any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
-            advice = "For a proof at every size, use"
-            yield Hint(command=f"{advice} `prove --any`", python=f"{advice} prove with any_values=True")
-    elif (
-        any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.background.unchecked_scopes
-    ):
-        numbers = {name: value for name, value in verdict.parameters.items() if type(value) in (int, list)}
-        if verdict.scopes:
-            yield advice_on_draws(f"This covers {in_sets(len(verdict.scopes), 'declared')} of sizes")
-        else:
-            yield advice_on_draws(f"This covers only {format_values(numbers) or 'one set of sizes'}")

@@ -13,7 +13,7 @@ from typing import Final
 _TONES: Final = {
     **dict.fromkeys(("holds", "passed", "optimal", "valid", "verified", "better", "fits"), "holds"),
     **dict.fromkeys(("violated", "failed", "invalid", "refused", "stuck", "never", "worse", "blocked"), "violated"),
-    **dict.fromkeys(("unknown", "feasible", "vacuous", "no worse", "no case"), "unknown"),
+    **dict.fromkeys(("unknown", "feasible", "vacuous", "no worse", "no case", "not tested"), "unknown"),
 }
 
 
@@ -171,7 +171,8 @@ class Medium(enum.Flag):
 class Hint:
     """A ``statement`` for everyone, and what the user of a ``command`` or of ``python`` can type next.
 
-    Each may be empty, and none ends with a period. A page and a comment have only the statement.
+    Each may be empty, and none ends with a period. Advice that begins with a capital is a sentence of its own.
+    A page and a comment have only the statement.
     """
 
     statement: str = ""

@@ -3,9 +3,9 @@
 The reader of a terminal can add ``--verbose``, and that of a notebook can pass ``verbose=True``. Someone who was sent
 a page or a comment can do neither. So a document states its advice as a `Hint`, and each writer resolves it::
 
-    Hint("12 properties hold", command="--verbose lists them all")
+    Hint("12 properties hold", command="To list them, add --verbose")
 
-    in a terminal      12 properties hold; --verbose lists them all.
+    in a terminal      12 properties hold. To list them, add --verbose.
     anywhere else      12 properties hold.
 """
 
@@ -32,4 +32,5 @@ def suited(blocks: Iterable[Block], medium: Medium) -> Iterator[Block]:
 def _sentence(hint: Hint, medium: Medium) -> str:
     advice = {Medium.TERMINAL: hint.command, Medium.NOTEBOOK: hint.python}.get(medium, "")
     clauses = [clause for clause in (hint.statement, advice) if clause]
-    return "; ".join(clauses) + "." if clauses else ""
+    separator = ". " if advice[:1].isupper() else "; "
+    return separator.join(clauses) + "." if clauses else ""

@@ -1,11 +1,13 @@
 """The part of the terminal's writer that lays out a run. It is denser than a table, and breaks formulas with care.
 
-  job1  size 3                              the constants
-1  submit(job1): phase = PENDING            the steps
+Fixed values in this run:
+  job1  size 3                                                   the constants
+The steps, and what each one changes:
+1  submit(job1): phase = PENDING                                 the steps
 2  admit(job1): phase = RUNNING
-     fits: size[job1] = 3 <= 4 = free()     what a step has decided
-After step 2:                               the finding: what is wrong, and what is blocked
-  used() = 3 > 2 = quota
+     because fits: size[job1] = 3, which is at most free() = 4   what a step has decided
+After step 2, the property is false, because:                    the finding: what is wrong, and what is blocked
+  used() = 3, which is more than quota = 2
 """
 
 import itertools
@@ -45,7 +47,7 @@ def constants_text(block: Constants, width: int) -> str:
                 lines += _filled(f"{name}: {entries}", "  ", width)
     for remark in filter(None, (*block.left_out, block.values)):
         lines += _filled(remark, "  ", width)
-    return "\n".join(lines)
+    return "\n".join(["Fixed values in this run:", *lines]) if lines else ""
 
 
 def steps_text(block: Steps, width: int) -> str:
@@ -55,6 +57,8 @@ def steps_text(block: Steps, width: int) -> str:
 
 def _as_list(block: Steps, width: int) -> Iterator[str]:
     left = max((len(step.numbers) for step in block.steps), default=0)
+    if block.steps:
+        yield "The steps, and what each one changes:"
     for index, step in enumerate(block.steps):
         if index == block.loop_start:
             yield f"{'':{left}}  --- these steps repeat for ever:"
@@ -72,15 +76,15 @@ def _in_columns(block: Steps, width: int) -> Iterator[str]:
     yield f"----  {'-' * left}  {'-' * right}"
     for index, step in enumerate(block.steps):
         if index == block.loop_start:
-            yield "      --- the loop:"
+            yield "      --- these steps repeat for ever:"
         action_lines = textwrap.wrap(step.action, left, subsequent_indent="  ")
         change_lines = [line for text in step.changes for line in textwrap.wrap(text, right, subsequent_indent="  ")]
         for number, action, change in itertools.zip_longest([step.numbers], action_lines, change_lines, fillvalue=""):
             yield f"{number:>4}  {action:<{left}}  {change}".rstrip()
     if block.loop_start == len(block.steps):
-        yield "      --- and stays so forever"
+        yield "      --- the run stays in this state for ever"
     elif block.loop_start is not None:
-        yield f"      --- back to step {block.steps[block.loop_start - 1].numbers}, and repeat forever"
+        yield f"      --- back to step {block.steps[block.loop_start - 1].numbers}, and repeat for ever"
 
 
 def _filled(text: str, first: str, width: int) -> list[str]:

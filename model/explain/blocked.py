@@ -1,11 +1,11 @@
 """Says what blocks a call, and finds the calls that a stuck run, a loop or a timeout waits for.
 
-    reclaim(job2) is blocked by
-      enough: used(stays) + size[job2] = 4 > 3 = total      an *obstacle*: a fact that makes a guard false
-        used(stays) = 3, from size[job1]
-      up to that guard:                                     if the guard follows a loop or ``then()``
+    reclaim(job2) cannot happen, because:
+      not enough: needed() = 4, which is more than total = 3    an *obstacle*: a fact that makes a guard false
+        needed() = 4, from size[job1]
+      before that test, the step would do this:                 if the guard follows a loop or ``then()``
         for job1: nothing changes
-          not may_take: in_leaf(leaf1) = 1 <= 1 = deserved[leaf1]
+          because not may_take: used(leaf1) = 1, which is not more than deserved[leaf1] = 1
 
 Of each action, only the call that comes closest to firing is told. That is one for an element that makes the run a
 violation, since another may be allowed to wait. Among those it is one whose preconditions hold, so that only an amount
@@ -128,13 +128,14 @@ def stopped(
     preconditions: list[tuple[Guard, Fact]] = []
     decisions: list[tuple[Guard, Fact]] = []
     for guard in guards or false_guards(instance, reasoner):
-        found = leaves(reasoner.facts(guard.condition, env), guard.name)
+        label = f"not {guard.name}" if guard.name else ""
+        found = leaves(reasoner.facts(guard.condition, env), label)
         deciding = (fact for fact in found if fact.is_decision or fact.is_marked_in(action))
         if facts := closest(fact for fact in deciding if not fact.is_premise):
             decisions += [(guard, fact) for fact in facts]
         else:
             facts = [fact for fact in found if not (fact.is_constant or fact.is_spare)]
-            whole = Fact(Kind.PRECONDITION, guard.condition, env, False, reasoner, label=guard.name)
+            whole = Fact(Kind.PRECONDITION, guard.condition, env, False, reasoner, label=label)
             preconditions += [(guard, fact) for fact in facts or found[:1] or [whole]]
     told = sorted(preconditions or decisions, key=lambda pair: not pair[1].is_edit_of(action))
     first_guard, first = told[0]
@@ -168,20 +169,24 @@ def awaited_calls(instance: Instance, reasoner: Reasoner) -> list[Blocked]:
 
 
 def blocked_lines(
-    calls: list[Blocked], *, opening: str = "", when: str = "", history: Callable[[Fact], str] = lambda _: ""
+    calls: list[Blocked], *, opening: str = "", is_in_loop: bool = False, history: Callable[[Fact], str] = lambda _: ""
 ) -> Iterator[Reason]:
-    """Yield "``opening`` call is blocked ``when`` by", and the obstacles, to each of which ``history`` adds words.
+    """Yield "``opening`` call cannot happen, because", and the obstacles, to each of which ``history`` adds words.
 
+    If the run ``is_in_loop``, the obstacles are those of its most favourable state.
     If an amount stops the first of the ``calls``, those that lack a precondition would only distract.
     """
     for call in [call for call in calls if call.distance.kind == calls[0].distance.kind][:_MAX_CALLS]:
         mark = call.reasoner.naming.edits.mark(call.instance.action)
-        heading = f"{opening}{marked(call.reasoner.semantics.call(call.instance), mark)} is blocked{when} by"
+        subject = opening + marked(call.reasoner.semantics.call(call.instance), mark)
+        heading = f"{subject} cannot happen" + (
+            " anywhere in the loop, because even at best" if is_in_loop else ", because"
+        )
         lines = obstacle_lines(call, history)
         if call.distance.lacks_precondition and not any(line.depth for line in lines):
-            yield Reason(0, f"{heading} {'; '.join(line.text for line in lines)}")
+            yield Reason(0, f"{heading} {', and '.join(line.text for line in lines)}")
         else:
-            yield from section(heading, lines)
+            yield from section(f"{heading}:", lines)
 
 
 def obstacle_lines(call: Blocked, history: Callable[[Fact], str] = lambda _: "") -> list[Reason]:
@@ -194,7 +199,7 @@ def obstacle_lines(call: Blocked, history: Callable[[Fact], str] = lambda _: "")
     if (stage := stage_of(call.guard.condition)) is not None:
         parts = omissions_of(reasoner, call.instance, until=stage)
         if passes := list(Notes(reasoner.semantics).of(action, parts, terms_text, has_all_writes=True)):
-            lines += section("up to that guard:", passes)
+            lines += section("before that test, the step would do this:", passes)
     return lines
 
 

@@ -213,7 +213,7 @@ class _StepExplainer:
                 # It is no news that a job is not its own victim.
                 for fact in [fact for fact in facts if fact.is_decision or not is_argument][:1]:
                     why = f" ({fact.label})" if fact.label else ""
-                    yield replace(fact, label=f"skips {self._naming.text(element, case)}{why}")
+                    yield replace(fact, label=f"skips {self._naming.text(element, case)}{why}", is_skip=True)
         taken.sort(key=lambda case: reasoner.value(update.value, case))
         for earlier, later in itertools.pairwise(taken if is_outermost else ()):
             pair = later | {rival.uid: earlier[element.uid]}

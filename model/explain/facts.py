@@ -35,6 +35,17 @@ if TYPE_CHECKING:
 _MAX_DEPTH: Final = 3
 """Levels of helpers below a fact that are printed. Deeper ones would crowd out the cause."""
 
+_TRUE_RELATIONS: Final = {
+    "<": "less than",
+    "<=": "at most",
+    ">": "more than",
+    ">=": "at least",
+    "==": "equal to",
+    "!=": "different from",
+}
+_FALSE_RELATIONS: Final = _TRUE_RELATIONS | {"<=": "not more than", ">=": "not less than"}
+"""If ``used < quota`` is false, "not less than" also tells the reader what the spec has asked for."""
+
 
 class Kind(enum.Enum):
     """What a fact is about."""
@@ -71,6 +82,8 @@ class Fact:
     """Whether it comes from the condition of an ``implies`` or an ``ite``."""
     is_spare: bool = False
     """Whether an earlier operand of a false ``&``, or an earlier element of a true ``any_``, is enough."""
+    is_skip: bool = False
+    """Whether it says why a loop has passed over an element, and so is no reason for the step itself."""
 
     @property
     def is_decision(self) -> bool:
@@ -119,7 +132,7 @@ class Fact:
 
     @property
     def text(self) -> str:
-        """Such as ``used(node1) = 2 >= 2 = capacity[node1]``."""
+        """Such as ``used(node1) = 2, which is not less than capacity[node1] = 2``."""
         text = _in_words(self)
         return f"{text}, midway through the step" if self.reasoner.has_written(self.expr) else text
 
@@ -213,7 +226,7 @@ def _in_words(fact: Fact) -> str:
         return str(fact.order)
     defined = definedness(expr)
     if defined is not None and not reasoner.value(defined, env):
-        return f"{naming.short(expr, env)} has no value: it uses an element that is none"
+        return f"{naming.short(expr, env)} has no value, because it uses an element that is none"
     about_timer = reasoner.timer_text(expr, env)
     if about_timer:
         return about_timer
@@ -231,7 +244,7 @@ def _shares_in_words(fact: Fact, expr: ShareComparison) -> str:
     naming = fact.reasoner.naming
     names = [naming.share_text(share, expr.origin, fact.env) for share in expr.shares]
     values = [fact.reasoner.orders.value_text(share, fact.env) for share in expr.shares]
-    compared = _compared(names[0] or values[0], values[0], fact.relation, values[1], names[1] or values[1])
+    compared = _compared(names[0] or values[0], values[0], fact, values[1], names[1] or values[1])
     return compared if any(names) else f"{naming.short(expr, fact.env)} is {show(fact.holds)}: {compared}"
 
 
@@ -245,11 +258,12 @@ def _comparison_in_words(fact: Fact, expr: Op) -> str:
         return f"{left} = {left_value}"
     if is_literal and fact.relation == "!=":
         return f"{left} = {left_value}, not {right_value}"
-    return _compared(left, left_value, fact.relation, right_value, right)
+    return _compared(left, left_value, fact, right_value, right)
 
 
-def _compared(left: str, left_value: str, relation: str, right_value: str, right: str) -> str:
-    """Return such as ``size[app1] = 3 > 2 = free()``. A literal stands once."""
-    left_side = left_value if left == left_value else f"{left} = {left_value}"
-    right_side = right_value if right == right_value else f"{right_value} = {right}"
-    return f"{left_side} {relation} {right_side}"
+def _compared(left: str, left_value: str, fact: Fact, right_value: str, right: str) -> str:
+    """Return such as "size[app1] = 3, which is more than free() = 2". A literal stands once."""
+    words = (_TRUE_RELATIONS if fact.holds else _FALSE_RELATIONS)[fact.relation]
+    left_side = f"{left_value} is" if left == left_value else f"{left} = {left_value}, which is"
+    right_side = right_value if right == right_value else f"{right} = {right_value}"
+    return f"{left_side} {words} {right_side}"

@@ -19,7 +19,7 @@ from model.explain.facts import Fact
 from model.language import Action
 from model.language.terms.components import Cell
 from model.results.story import Reason, marked
-from model.results.trace import NamedState, named_state, show
+from model.results.trace import NamedState, is_generated, named_state, show
 from model.semantics import Instance, Semantics
 
 _MAX_FACTS: Final = 4
@@ -69,11 +69,11 @@ class Notes:
                 if has_all_writes and (changes := self._written(part)):
                     yield Reason(0, changes)
         if more := len(left_out):
-            yield Reason(0, f"and {more} more {'pass' if more == 1 else 'passes'}")
+            yield Reason(0, f"and {more} more {'round' if more == 1 else 'rounds'} of the step's loop")
 
     def changes(self, before: NamedState, after: NamedState, instance: Instance | None = None) -> str:
         """Return the new values. The indices of a cell are left out if they are just the arguments of the call."""
-        changed = {name: value for name, value in after.items() if before[name] != value}
+        changed = {name: value for name, value in after.items() if before[name] != value and not is_generated(name)}
         cells = {name: self._cells[name] for name in changed if name in self._cells}
         counts = Counter(cell.variable.name for cell in cells.values())
         short = {
@@ -120,7 +120,10 @@ def _decided(action: Action, part: Part, details: Callable[[Fact], Iterable[str]
         yield Reason(0, _tests_text(action, tests))
     for fact in part.facts:
         if fact.is_decision:
-            yield from section(fact.stated_in(action), (Reason(0, text) for text in details(fact)))
+            stated = fact.stated_in(action)
+            yield from section(
+                stated if fact.is_skip else f"because {stated}", (Reason(0, text) for text in details(fact))
+            )
     yield from (Reason(0, text) for text in part.remarks[:_MAX_FACTS])
 
 
@@ -134,7 +137,8 @@ def _tests_text(action: Action, tests: list[Fact]) -> str:
         else:
             texts.append((f"{label}: " if label else "") + " and ".join(fact.text for fact in facts))
     is_changed = any(fact.is_marked_in(action) for fact in tests)
-    return marked(f"given {'; '.join(texts)}", CHANGED if is_changed else "")
+    opening = "" if tests[0].is_skip else "because "
+    return marked(f"{opening}{'; '.join(texts)}", CHANGED if is_changed else "")
 
 
 def _without_repeats(action: Action, parts: list[Part]) -> Iterator[Part]:

@@ -35,7 +35,9 @@ class Original:
             return ()
         if not self._semantics.is_enabled(instance, state):
             call = stopped(instance, Reasoner(self._semantics, self._naming, state, is_thorough=True))
-            heading, *obstacles = section("without the change, it would be blocked by", obstacle_lines(call))
+            heading, *obstacles = section(
+                "without the change, this step could not happen, because:", obstacle_lines(call)
+            )
             return replace(heading, is_about_original=True), *obstacles
         after = self._semantics.fire(instance, state)
         if isinstance(after, Fault) or step.fault is not None:

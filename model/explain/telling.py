@@ -5,7 +5,7 @@
     11-13  tick() x3: clock = 3                         a series of equal calls
      14  admit(job1): phase = RUNNING
            "Admit a job that fits."                     the docstring of its action
-           fits: size[job1] = 3 <= 4 = free()           its *notes*: what it has decided
+           because fits(job1) is true                   its *notes*: what it has decided
 
 The cause is mostly in the loop, or else in the last step. So those steps get notes, and the way there is folded if it
 is long. A *notable* step gets a row and notes wherever it is: one that a variation has added or changed, and a timeout.
@@ -183,7 +183,9 @@ class _Teller:
         if len(calls) > (most := _CALLS_IN_FOLD_OF_LOOP if is_in_loop else _CALLS_IN_FOLD):
             calls[most // 2 : -most // 2] = ["..."]
         changes = "" if is_in_loop else self._notes.changes(self._named[first - 1], self._named[last])
-        return Row(first, last, ", ".join(calls), "", notes=(Reason(0, f"now {changes}"),) if changes else ())
+        return Row(
+            first, last, ", ".join(calls), "", notes=(Reason(0, f"after these steps, {changes}"),) if changes else ()
+        )
 
     def _merged(self, series: list[Row]) -> list[Row]:
         """Let the equal calls that have nothing to say, such as ticks, share a row."""
@@ -203,7 +205,7 @@ class _Teller:
 
     def _row(self, number: int, *, is_explained: bool, is_notable: bool) -> Row:
         step, action = self._run.trace.steps[number - 1], self._action(number)
-        changes = self._changes(number, number) if step.fault is None else f"FAULT: {step.fault}"
+        changes = self._changes(number, number) if step.fault is None else f"ERROR: {step.fault}"
         notes: list[Reason] = []
         if self._run.reads_guards and (is_notable or (is_explained and self._notes_left > 0)):
             parts = self._new_parts(number, is_explained=is_explained)
@@ -241,7 +243,7 @@ class _Teller:
         if _is_clock(instance.action) or not (is_timeout(instance.action) or self._is_first(instance.action)):
             return []
         calls = awaited_calls(instance, self._run.reasoner(number - 1, is_thorough=True))
-        return list(blocked_lines(calls, opening="since "))
+        return list(blocked_lines(calls, opening="meanwhile, "))
 
     def _details(self, number: int, fact: Fact) -> Iterator[str]:
         """Yield the lines below a fact. A loop has many facts, so there only the limits that are hit get terms."""

@@ -137,7 +137,7 @@ def _sum_text(reasoner: Reasoner, expr: Expr, env: Environment) -> str:
     total = f"{reasoner.naming.short(expr, env)} = {reasoner.value(expr, env)}"
     if len(summands) == 1 and summands[0].name and summands[0].amount > 0:
         return f"{total}, from {summands[0].name}"
-    return f"{total}: {_listed(texts)}"
+    return f"{total}, made up of {_listed(texts)}"
 
 
 def _first_summands(reasoner: Reasoner, expr: Expr, env: Environment) -> list[_Summand]:

@@ -45,9 +45,9 @@ class Audit:
             return ()
         findings = []
         if self.unseen.never_taken:
-            findings.append(f"values never taken of {', '.join(self.unseen.never_taken)}")
+            findings.append(f"some declared values of {', '.join(self.unseen.never_taken)} never occur")
         if self.unseen.idle:
-            findings.append(f"steps that change nothing by {', '.join(idle.action for idle in self.unseen.idle)}")
+            findings.append(f"some steps of {', '.join(idle.action for idle in self.unseen.idle)} change nothing")
         return tuple(findings)
 
     @property

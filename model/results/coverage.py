@@ -70,7 +70,7 @@ class Idle:
     @property
     def text(self) -> str:
         """In words."""
-        return f"{self.action} fires without changing anything in {self.idle:,} of {self.fired:,} firings"
+        return f"{self.idle:,} of the {self.fired:,} steps of the action {self.action} change nothing"
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +100,10 @@ class Unseen:
         found = [Diagnostic.note(ResultCode.IDLE_ACTION, idle.text) for idle in self.idle]
         if self.unfinished is not None:
             found.append(
-                Diagnostic.note(ResultCode.UNFINISHED, f"{self.unfinished} before the coverage report was complete")
+                Diagnostic.note(
+                    ResultCode.UNFINISHED,
+                    f"{self.unfinished} before the report on unused actions and values was complete",
+                )
             )
         return tuple(found)
 

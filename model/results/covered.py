@@ -4,13 +4,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from model.results.json_types.sets import RangesJson
-from model.results.wording import format_values, listed, listed_briefly
+from model.results.wording import elements, format_values, listed, listed_briefly
 
 
 def in_sets(count: int, kind: str = "") -> str:
-    """A number of sets, as in "1 set" or "1,200 declared sets"."""
-    noun = "set" if count == 1 else "sets"
+    """A number of sets of parameter values, as in "1 configuration" or "1,200 declared configurations"."""
+    noun = "configuration" if count == 1 else "configurations"
     return f"{count:,} {kind} {noun}" if kind else f"{count:,} {noun}"
+
+
+def _all(count: int) -> str:
+    return {1: "the only configuration", 2: "both configurations"}.get(count, f"all {in_sets(count)}")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,7 +36,7 @@ class ExcludedSets:
         ]
         if counts:
             return f" Among them, {listed(counts)}{self.in_spec}."
-        return "" if self.sets is None else f" None of them has a fault{self.in_spec}."
+        return "" if self.sets is None else f" None of them has a violation{self.in_spec}."
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -72,15 +76,15 @@ class Covered:
 
     @property
     def share_searched(self) -> str:
-        """As in "all 12 sets" or "5 of 12 sets"."""
+        """As in "all 12 configurations" or "5 of 12 configurations"."""
         if self.sets == self.searched + self.rejected:
-            return "the only set" if self.searched == 1 else f"all {self.searched:,} sets"
-        return f"{self.searched:,} of the sets" if self.sets is None else f"{self.searched:,} of {self.sets:,} sets"
+            return _all(self.searched)
+        return f"{self.searched:,} of {'the configurations' if self.sets is None else in_sets(self.sets)}"
 
     @property
     def extent(self) -> str:
         """The sets that were searched, for a sentence such as "It holds for ..."."""
-        sizes = listed([f"{size} {sort}" for sort, size in self.sizes.items()])
+        sizes = listed([elements(size, sort) for sort, size in self.sizes.items()])
         return f"{self.share_searched} of {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
 
     @property
@@ -89,7 +93,7 @@ class Covered:
         if not self.defaults_outside:
             return ""
         noun = "default" if len(self.defaults_outside) == 1 else "defaults"
-        return f"The ranges leave out the {noun} {format_values(self.defaults_outside)}"
+        return f"The ranges leave out the spec's {noun} {format_values(self.defaults_outside)}"
 
     @property
     def not_everywhere(self) -> str:
@@ -98,7 +102,7 @@ class Covered:
         for name, count in self.partly_declared.items():
             names_by_count.setdefault(count, []).append(name)
         return "".join(
-            f". Only {count:,} of them {'declares' if count == 1 else 'declare'} {listed_briefly(names)}"
+            f". The spec declares {listed_briefly(names)} in only {count:,} of them"
             for count, names in names_by_count.items()
         )
 
@@ -108,29 +112,33 @@ class Covered:
             return ""
         sets = f"of {self.ranges_text}{self._accepted}"
         if faulty == self.searched:
-            return f"It fails in {'the only set' if faulty == 1 else f'all {faulty:,} sets'} {sets}"
+            return f"The property fails in {_all(faulty)} {sets}"
         rarity = f", about 1 in {round(self.searched / faulty):,}" if 1 < faulty <= self.searched // 10 else ""
-        return f"It fails in {faulty:,} of {self.searched:,} sets {sets}{rarity}"
+        return f"The property fails in {faulty:,} of the {in_sets(self.searched)} {sets}{rarity}"
 
     @property
     def _accepted(self) -> str:
         if not self.rejected:
             return ""
-        return " that are left" if self.assumption else " that the spec accepts"
+        return " that meet the assumption" if self.assumption else " that the spec accepts"
 
     def remarks(self, *, is_unknown: bool) -> Iterator[str]:
         """Yield what the count of sets includes and leaves out, and why an answer that ``is_unknown`` was slow."""
         if is_unknown:
-            yield from (f"{name} is built value by value, which is slow: {why}." for name, why in self.by_value.items())
+            for name, why in self.by_value.items():
+                yield f"The search is slow, because each value of {name} needs its own build of the spec: {why}."
         counts = {name: " or ".join(map(str, lengths)) for name, lengths in self.lengths.items()}
-        if own := [f"{name} has {count}" for name, count in counts.items() if count != "1"]:
-            yield f"Each element has its own value: {listed(own)}."
+        if own := [f"{name} ({count} entries)" for name, count in counts.items() if count != "1"]:
+            yield f"Each entry of a list takes every value of the range: {listed(own)}."
         if shared := [name for name, count in counts.items() if count == "1"]:
-            yield f"All elements share one value of {listed(shared)}. For several, list a range for each, with commas."
+            yield (
+                f"For {listed(shared)}, only single values were tried, and no lists. "
+                f"To try lists, give a range for each entry, as in {shared[0]}=1..2,1..2."
+            )
         if self.assumption:
             yield from self._remarks_on_assumption()
         elif self.rejected:
-            example = f", such as {self.rejection}" if self.rejection else ", or they have no initial state"
+            example = f", such as {self.rejection}" if self.rejection else ", or has no initial state in them."
             yield f"The spec rejects {in_sets(self.rejected)}{example}"
 
     def _remarks_on_assumption(self) -> Iterator[str]:
@@ -142,7 +150,7 @@ class Covered:
         elif self.rejected:
             yield f"The assumption or the spec leaves out {in_sets(self.rejected)}.{excluded.finding}"
         elif self.sets == self.searched:
-            yield "The assumption excludes no set."
+            yield "The assumption excludes no configuration."
 
     def to_json(self) -> RangesJson:
         excluded = self.excluded

@@ -1,14 +1,12 @@
 """What ``check --draws`` has explored beyond the declared sizes."""
 
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from gangproof.runtime.english import counted
 from model.results.exclusion import Exclusion
 from model.results.json_types.sets import DrawsJson, SmallValuesJson, UndeclaredViolationJson
-from model.results.wording import format_values, listed
+from model.results.wording import elements, format_values, listed
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,16 +56,19 @@ class SmallValues:
 
     @property
     def extent(self) -> str:
-        """The sets, for a sentence such as "It holds for ..."."""
+        """The configurations, for a sentence such as "It holds for ..."."""
         accepted = " that the spec accepts" if self.rejected else ""
-        fixed = format_values(self.fixed)
-        limits = [f"{fixed} unchanged"] if fixed else []
+        return f"every combination of {format_values(self.ranges)}{accepted}"
+
+    @property
+    def limits(self) -> list[str]:
+        """Sentences on the parameters that did not get every value of the `extent`."""
+        sentences = []
         if self.derived:
-            limits.append(f"{listed(self.derived)} derived from the others")
+            sentences.append(f"The spec computed {listed(self.derived)} from the other parameters.")
         if self.shared:
-            limits.append(f"one value of {listed(self.shared)} for all elements")
-        kept = f", but with {', and '.join(limits)}" if limits else ""
-        return f"all values from {self.least} to {self.top}{accepted} at your sizes{kept}"
+            sentences.append(f"For {listed(self.shared)}, only single values were tried, and no lists.")
+        return sentences
 
     def to_json(self) -> SmallValuesJson:
         return {
@@ -128,7 +129,7 @@ class Draws:
     @property
     def how_far(self) -> str:
         """The `reach`, to follow a number of sets, as in " with up to 5 pods or 3 queues". It may be empty."""
-        counts = [_elements(count, sort) for sort, count in self.reach.items()]
+        counts = [elements(count, sort) for sort, count in self.reach.items()]
         if not counts:
             return ""
         return f" with up to {listed(counts) if self.is_reach_joint else ' or '.join(counts)}"
@@ -146,11 +147,3 @@ class Draws:
             "undeclared": [violation.to_json() for violation in self.undeclared],
             "small_values": None if self.small_values is None else self.small_values.to_json(),
         }
-
-
-def _elements(count: int, sort: str) -> str:
-    """Return "3 pod groups" for the sort ``PodGroup``."""
-    noun = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", sort).lower()
-    if re.search(r"[^aeiou]y$", noun):
-        return counted(count, noun, f"{noun[:-1]}ies")
-    return counted(count, noun, f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else "")

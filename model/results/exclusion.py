@@ -26,9 +26,9 @@ class Exclusion:
     def advice(self) -> str:
         """The words before `code`."""
         if self.switches:
-            return "If your spec is not meant for that setting, add this to the command:"
-        how = "begin it with this line" if self.line else "give this as `assume`"
-        return f"If your spec is not meant for such values, {how}:"
+            return "If the design is not meant for that setting, add this to the command:"
+        how = "begin its function with this line" if self.line else "pass this condition to --assume"
+        return f"If the design is not meant for such values, {how}:"
 
     @property
     def code(self) -> str:

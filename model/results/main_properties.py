@@ -9,6 +9,7 @@ from model.language import Machine, Property
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.language.variations.inheritance import Inheritance
 from model.results.leading import MainProperty
+from model.results.property_verdict import BUILT_IN_CLAIMS
 
 MAX_LISTED: Final = 8
 """So many properties still fit on the first screen."""
@@ -20,7 +21,7 @@ _CITATION: Final = re.compile(r" \([^()]*\d\)(?=\.$)")
 
 def main_properties(machine: Machine, selected: Sequence[str] = ()) -> tuple[MainProperty, ...]:
     """Return the ``selected`` properties, or else the marked ones, or else all if they are few."""
-    sentences = dict.fromkeys(BUILT_IN, "")
+    sentences = dict(BUILT_IN_CLAIMS)
     sentences |= {claim.name: _sentence(claim) for claim in machine.with_auxiliary().properties}
     return tuple(
         MainProperty(name, sentences[name], tuple(machine.with_parts([name])))

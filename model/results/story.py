@@ -3,9 +3,9 @@
 job1  size 3                              the constants
 1  submit(job1): phase = PENDING          the steps
 2  admit(job1): phase = RUNNING
-     fits: size[job1] = 3 <= 4 = free()   what a step has decided
-After step 2:                             the ending: what is wrong, and what is blocked
-  used() = 3 > 2 = quota
+     because fits(job1) is true           what a step has decided
+After step 2, the property is false:      the ending: what is wrong, and what is blocked
+  used() = 3, which is more than quota = 2
 """
 
 from dataclasses import dataclass, field

@@ -89,20 +89,27 @@ class Assumptions:
 
     @property
     def text(self) -> str:
-        """Whether the loop is forced or only possible, in sentences."""
-        subject, leave = ("The standstill", "end") if self.is_standstill else ("The loop", "leave")
+        """Whether the system could get out of the loop, in sentences."""
+        place = "this state" if self.is_standstill else "the loop"
         if self.exits is None:
-            return f"{subject} is possible. The spec is too large to tell whether it is forced."
+            return f"The spec is too large to tell whether any step could leave {place}."
         if not self.exits:
-            return f"{subject} is forced: no step can {leave} it."
+            return f"No step can leave {place}."
         others = [call for call in self.exits if call in (*self.always_enabled, *self.sometimes_enabled)]
         if not others:
-            return f"{subject} is possible, not forced: {_few_calls(self.exits)} could leave it at another moment."
-        text = f"{subject} is possible, not forced: {_few_calls(others)} could {leave} it."
+            return f"The system could leave {place} if {_few_calls(self.exits)} happened at another moment."
+        sentences = []
+        if fleeting := [call for call in others if call not in self.always_enabled]:
+            sentences.append(
+                f"{_few_calls(fleeting)} could leave {place}, but is possible only at times, "
+                "and another step can always come first."
+            )
         if neglected := [call for call in others if call in self.always_enabled]:
-            step = "such a step" if neglected == others else _few_calls(neglected)
-            text += f" If the real system must take {step}, add it to the fairness."
-        return text
+            sentences.append(
+                f"{_few_calls(neglected)} could leave {place} at any time, but the spec does not promise that step. "
+                "If the real system is sure to take it, add it to the property's `fairness`."
+            )
+        return " ".join(sentences)
 
     def to_json(self) -> AssumptionsJson:
         """The same as JSON."""
@@ -197,7 +204,7 @@ class Trace:
         """Which property the run violates, and what that expects. It is empty if the run is no counterexample."""
         if not self.violated:
             return ""
-        return f"This run violates {self.violated}" + (f": {self.claim}" if self.claim else ".")
+        return f"This run violates {self.violated}" + (f", which says: {self.claim}" if self.claim else ".")
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(str(self))
@@ -282,11 +289,17 @@ def show(value: Value) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
+def is_generated(cell: str) -> bool:
+    """Whether the language has added the variable, which answers then leave out; see `model.language.terms.partial`."""
+    return cell.endswith("_used_none")
+
+
 def summary(state: NamedState) -> list[str]:
     """The state variable by variable; a variable whose cells are all equal takes one entry."""
     by_variable: dict[str, dict[str, Value]] = {}
     for name, value in state.items():
-        by_variable.setdefault(name.split("[")[0], {})[name] = value
+        if not is_generated(name):
+            by_variable.setdefault(name.split("[")[0], {})[name] = value
     entries: list[str] = []
     for variable, cells in by_variable.items():
         values = set(map(show, cells.values()))

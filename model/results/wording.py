@@ -1,8 +1,11 @@
 """How answers write parameters and lists. Results and engines share this, so it imports neither."""
 
 import enum
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
+
+from gangproof.runtime.english import counted
 
 MAX_NAMES: Final = 3
 
@@ -55,6 +58,14 @@ def listed_briefly(names: Sequence[str]) -> str:
     """Return the first names, and the number of the others."""
     rest = len(names) - MAX_NAMES
     return listed(names if rest <= 1 else [*names[:MAX_NAMES], f"{rest} more"])
+
+
+def elements(count: int, sort: str) -> str:
+    """Return "3 pod groups" for the sort ``PodGroup``."""
+    noun = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", sort).lower()
+    if re.search(r"[^aeiou]y$", noun):
+        return counted(count, noun, f"{noun[:-1]}ies")
+    return counted(count, noun, f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else "")
 
 
 def with_subject(heading: str, subject: str) -> str:

@@ -82,9 +82,9 @@ def remark_on_code(machine: Machine) -> str:
     if _subject(machine).kind is not _SubjectKind.CODE:
         return ""
     if name in _CODE_BY_DEFAULT:
-        return f"This is about the code. `gangproof prove {name} --any` is about {_DOCUMENT}."
+        return f"This answer is about the released code. `gangproof prove {name} --any` is about {_DOCUMENT} instead."
     if name == "volcano" and not machine.parameters.get("bind_failures"):
-        return "No binding fails here. One that does can leave a gang partly bound: try bind_failures=1."
+        return "Here no binding of a pod fails. With bind_failures=1, a gang can be left partly bound."
     return ""
 
 
@@ -97,10 +97,10 @@ def untested_limits(machine: Machine) -> dict[str, str]:
         capacity = given["capacity"]
         room = sum(capacity) if isinstance(capacity, list | tuple) else capacity * given["nodes"]
         if room <= given["quota"] and not given.get("leaf_quota"):
-            return {"quota_never_exceeded": "Here the nodes alone keep the quota; the scope tight_quota tests it."}
+            return {"quota_never_exceeded": "Here the nodes are too small to exceed it. --scopes tests a tight quota."}
     is_ray = design == "ray" and "maximum" in scopes and type(given.get("max_workers")) is int
     if is_ray and not given.get("reconfigure") and 0 < given.get("instances", 0) <= given["max_workers"]:
-        sentence = "Here there are no more instances than the maximum; the scope maximum tests it."
+        sentence = "Here there are too few instances to exceed it. --scopes tests more."
         return dict.fromkeys(("queued_within_maximum", "maximum_is_enforced"), sentence)
     return {}
 

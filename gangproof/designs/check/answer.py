@@ -3,11 +3,11 @@
 A verdict has a result for each of perhaps thirty properties, but a reader can follow only one counterexample. So the
 answer *tells* one property with its run, and only names the other violations:
 
-    reservation (your file mine.py)                                      the introduction
-    VIOLATED: every_gang_starts. After 2 steps, a loop of 4 steps ...
-    Expected: Each accepted gang starts, ...
+    spec: reservation (your file mine.py)                                the introduction
+    VIOLATED: every_gang_starts does not hold. After 2 steps, ...
+    The property says: Each accepted gang starts, ...
     1-2  submit(app1), admit(app1) ...                                   the run
-    12 properties hold.                                                  the other properties
+    12 other properties hold.                                            the other properties
     warning: ...                                                         the closing
 
 A check may cover several *sets* of values for the spec's parameters: *scopes*, which the spec declares by name, or sets
@@ -31,10 +31,17 @@ from gangproof.designs.blocks import (
 from gangproof.designs.check.costs import cost_blocks
 from gangproof.designs.check.coverage import vacuity_blocks
 from gangproof.designs.check.headline import headline_block
-from gangproof.designs.check.properties import others_in_brief, property_tables
-from gangproof.designs.verdict_text import draws_statistics, told_violation
+from gangproof.designs.check.properties import (
+    all_in_tables,
+    first_cause,
+    main_properties_table,
+    others_in_brief,
+    others_without_run,
+)
+from gangproof.designs.verdict_text import doubt_in_headline, draws_statistics, remarks, told_violation
 from gangproof.output.document import Block, Code, Hint, Lines, Section, Table
 from model.results.display.runs import run_of
+from model.results.doubts import ResultCode
 from model.results.leading import traced_violations
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 
@@ -57,14 +64,21 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
             yield how_to_repeat(source.command)
     elif told is not None and not verdict.selection.names:
         # The user has asked to see a property that has no run, and may have meant to check only that one.
-        yield Hint(command=f"--property only chooses the trace. To check no other property, write --only {shown}")
+        yield Hint(command=f"--property only chooses which run to show. To check no other property, use --only {shown}")
 
-    if told is not None and told.outcome is Outcome.VIOLATED and not verbose:
-        yield others_in_brief(verdict, told)
+    others: list[Block] = []
+    if verbose:
+        yield from all_in_tables(verdict, told)
+    elif told is not None and told.outcome is Outcome.VIOLATED:
+        others = others_in_brief(verdict, told)
     else:
-        yield from property_tables(verdict, told, verbose=verbose)
+        yield main_properties_table(verdict)
+        yield from first_cause(verdict)
+        others = others_without_run(verdict, told)
 
-    yield from cost_blocks(verdict.costs, shown_cost)
+    if verbose or shown_cost or verdict.outcome is not Outcome.VACUOUS:  # little has happened in a vacuous spec
+        yield from cost_blocks(verdict.costs, shown_cost, verbose=verbose)
+    yield Lines([*others, *remarks(verdict)])
     yield from _closing(verdict, verbose=verbose)
     if verdict.draws and verdict.draws.exclusion and told == verdict.leading_violation:
         yield exclusion_lines(verdict.draws.exclusion)
@@ -72,7 +86,7 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
 
 def how_to_repeat(command: str) -> Section:
     """Return the command that shows a run again."""
-    return Section("To repeat it:", [Code(command)])
+    return Section("To see this run again:", [Code(command)])
 
 
 def other_runs(verdict: Verdict, shown: str | None) -> Iterator[Block]:
@@ -84,7 +98,7 @@ def other_runs(verdict: Verdict, shown: str | None) -> Iterator[Block]:
         title = f"A run that violates {result.name}{_where(verdict, result)}"
         yield run_of(result.trace, title=title, introduction=[result.trace.claim])
         if result.note:
-            yield f"Note on this trace: {result.note}."
+            yield f"Note on this run: {result.note}."
 
 
 def _told_property(verdict: Verdict, shown: str | None) -> PropertyVerdict | None:
@@ -97,9 +111,9 @@ def _where(verdict: Verdict, result: PropertyVerdict) -> str:
     if source is None:
         return ""
     if not verdict.has_chosen_sets:
-        return f", in the scope {source.scope.name}"
+        return f", in the configuration {source.scope.name}"
     values = source.verdict.changed_parameters
-    return instance_text(", at", values) if values else ""
+    return instance_text(", with", values) if values else ""
 
 
 def _introduction(
@@ -132,7 +146,7 @@ def _scope_table(verdict: Verdict) -> Table:
         is_made_up_for = part.verdict.outcome is Outcome.VACUOUS and verdict.outcome is not Outcome.VACUOUS
         word = "no violation" if is_made_up_for else part.verdict.outcome.value
         rows.append((part.scope.name, word, f"{part.verdict.coverage.distinct_states:,}", part.scope.doc))
-    return Table(("scope", "verdict", "states", "what it tests"), rows)
+    return Table(("configuration", "verdict", "states", "what it tests"), rows)
 
 
 def _scope_text(verdict: Verdict, result: PropertyVerdict) -> list[str]:
@@ -141,8 +155,8 @@ def _scope_text(verdict: Verdict, result: PropertyVerdict) -> list[str]:
     if source is None or (verdict.has_chosen_sets and result.outcome is Outcome.VIOLATED):
         return []
     values = source.verdict.changed_parameters
-    scope = f"In the scope {source.scope.name}"
-    return [f"{instance_text(f'{scope}:', values)}." if values else f"{scope}."]
+    text = f"The run is from the configuration {source.scope.name}"
+    return [f"{instance_text(f'{text}, which has', values)}." if values else f"{text}."]
 
 
 def _closing(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
@@ -156,5 +170,15 @@ def _closing(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
     if verdict.audit.vacuity is not None:  # the option ``vacuity`` asks which properties notice deliberate faults
         yield from vacuity_blocks(verdict.audit.vacuity)
 
-    yield warning_lines(verdict.warnings)
+    yield warning_lines(verdict.warnings if verbose else _further_warnings(verdict))
     yield changes_in_force(verdict.background.changes)  # what the cells of a notebook have done to the spec
+
+
+def _further_warnings(verdict: Verdict) -> list[str]:
+    """Leave out the warning that the headline quotes, and the notes that only follow from an incomplete search."""
+    quoted, is_cut_short = doubt_in_headline(verdict), not verdict.coverage.complete
+    return [
+        warning
+        for warning in verdict.warnings
+        if warning is not quoted and not (is_cut_short and warning.code is ResultCode.UNFINISHED)
+    ]

@@ -23,10 +23,10 @@ def calls_text(calls: Sequence[str]) -> str:
     return ", ".join(calls if len(calls) <= _MAX_CALLS else [*calls[:half], "...", *calls[-half:]])
 
 
-def cost_blocks(costs: Mapping[str, Total], shown: str | None) -> Iterator[Block]:
-    """Yield the totals, and all steps of the run for the cost ``shown``."""
+def cost_blocks(costs: Mapping[str, Total], shown: str | None, *, verbose: bool = False) -> Iterator[Block]:
+    """Yield the totals, and all steps of the run for the cost ``shown``. ``verbose`` adds the calls of each loop."""
     rows = [(total.cell if total.most != 0 else name, figure_text(total.most)) for name, total in costs.items()]
-    yield Table(("cost", "in one run, at most"), rows)
+    yield Table(("what the spec counts", "highest total in one run"), rows)
     if shown is not None:
         yield from _whole_run(costs[shown])
         return
@@ -36,9 +36,9 @@ def cost_blocks(costs: Mapping[str, Total], shown: str | None) -> Iterator[Block
             loop = frozenset(step.call for step in total.trace.steps[total.trace.loop_start :])
             by_loop.setdefault(loop, []).append(name)
     for name, *others in by_loop.values():
-        also = f" It also adds to {listed(others)}." if others else ""
-        how = Hint(command=f"--property {name} shows each step", python=f"costs[{name!r}].trace has each step")
-        yield Lines([f"{_loop_text(costs[name])}{also} {_fairness_text(costs[name])}", how])
+        also = f" The loop also adds to {listed(others)}." if others else ""
+        how = Hint(command=f"To see the loop, add --property {name}", python=f"The loop is in costs[{name!r}].trace")
+        yield Lines([f"{_loop_text(costs[name], verbose=verbose)}{also} {_fairness_text(costs[name])}", how])
 
 
 def _whole_run(total: Total) -> Iterator[Block]:
@@ -55,17 +55,20 @@ def _whole_run(total: Total) -> Iterator[Block]:
     yield run_of(total.trace, title=f"The costliest run for {total.cell}", introduction=[lead])
 
 
-def _loop_text(total: Total) -> str:
+def _loop_text(total: Total, *, verbose: bool) -> str:
     assert total.trace is not None
     assert total.trace.loop_start is not None
     calls, start = [step.call for step in total.trace.steps], total.trace.loop_start
     added = sum(amount for step, amount in total.additions.items() if step > start)
+    if not verbose:
+        actions = listed_briefly(list(dict.fromkeys(step.action for step in total.trace.steps[start:])))
+        return f"{total.cell} has no limit, because a loop of {actions} adds {added:,} each time."
     when = f"After {calls_text(calls[:start])}" if start else "From the start"
     return f"{total.cell} has no limit. {when}, this loop adds {added:,} each time: {calls_text(calls[start:])}."
 
 
 def _fairness_text(total: Total) -> str:
     if total.is_fair:
-        return "It can go on for ever, and no fairness of the spec ends it."
-    verb = "has" if len(total.delayed) == 1 else "have"
-    return f"It goes on only while something is slow: here, {listed(total.delayed)} {verb} not happened yet."
+        return "Nothing that the spec assumes ends this loop."
+    verb = "is" if len(total.delayed) == 1 else "are"
+    return f"The loop goes on only as long as {listed(total.delayed)} {verb} delayed."

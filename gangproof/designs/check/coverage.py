@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from gangproof.output.document import Block, Bullets, Duration, Heading, Lines, Table, Timed
+from gangproof.output.document import Block, Bullets, Duration, Heading, Lines, Section, Table, Timed
 from gangproof.runtime.english import counted
 from model.results.coverage import BlockedAction, Conjunct, Taken, Unseen
 from model.results.vacuity import Vacuity
@@ -12,11 +12,36 @@ _VARIABLES_SHOWN = 10
 _VALUES_SHOWN = 10
 
 
+def why_never(blocked: BlockedAction) -> Block:
+    """Return the fewest conditions of an action that are never true together."""
+    among = _among(blocked)
+    if not blocked.never_together:
+        title = f"{blocked.action} needs all of these conditions, but they are never true together{among}:"
+        return Section(title, [Bullets([_condition(conjunct) for conjunct in blocked.conjuncts])])
+    if alone := [_condition(blocked.conjuncts[numbers[0]]) for numbers in blocked.never_together if len(numbers) == 1]:
+        which = "this condition, which is" if len(alone) == 1 else "these conditions, which are"
+        return Section(f"{blocked.action} needs {which} never true{among}:", [Bullets(alone)])
+    conditions = [_condition(blocked.conjuncts[number]) for number in blocked.never_together[0]]
+    return Section(
+        f"{blocked.action} needs these conditions, which are never true together{among}:", [Bullets(conditions)]
+    )
+
+
+def _among(blocked: BlockedAction) -> str:
+    is_whole = blocked.looked_at == blocked.instances
+    return "" if is_whole else f" in the first {blocked.looked_at:,} combinations of arguments"
+
+
 def unseen_blocks(unseen: Unseen) -> Iterator[Block]:
-    """Yield the blocked actions and the unused values."""
+    """Yield the blocked actions with the counts for each condition, and the unused values."""
     yield from (Lines(_blocked(blocked)) for blocked in unseen.blocked)
-    if never := never_taken(unseen.values):
-        yield Lines([f"Values never taken: {never}."])
+    yield never_taken_text(unseen.values)
+
+
+def never_taken_text(values: Sequence[Taken]) -> Block:
+    """Return a sentence on the declared values that no state has, if there are any."""
+    never = never_taken(values)
+    return Lines([f"Values that never occur: {never}."] if never else [])
 
 
 def never_taken(values: Sequence[Taken]) -> str:
@@ -36,16 +61,10 @@ def _some(clauses: Sequence[str], most: int) -> list[str]:
 
 
 def _blocked(blocked: BlockedAction) -> list[Block]:
-    arguments = "argument" if blocked.instances == 1 else "combinations of arguments"
-    of = "" if blocked.looked_at == blocked.instances else f" (the first {blocked.looked_at:,} were examined)"
-    head = (
-        f"{blocked.action} never fired, in {blocked.cases:,} cases: states times {blocked.instances:,} {arguments}{of}."
-    )
-    if blocked.instances == 1:
-        head = f"{blocked.action} never fired, in {counted(blocked.cases, 'state')}."
+    head = f"{blocked.action} never happens. Of {blocked.cases:,} attempts, its conditions were false in so many:"
     rows = [(f"{c.false:,}", f"{c.alone:,}", _condition(c)) for c in blocked.conjuncts]
-    parts: list[Block] = [head, Table(["false", "only false one", "condition"], rows)]
-    among = "" if blocked.looked_at == blocked.instances else f" in the first {blocked.looked_at:,} {arguments}"
+    parts: list[Block] = [head, Table(["false", "only this one false", "condition"], rows)]
+    among = _among(blocked)
     for chosen in blocked.never_together[:3]:
         clauses = " and ".join(blocked.conjuncts[n].condition for n in chosen)
         how = "Never true" if len(chosen) == 1 else "Never true together"
@@ -53,7 +72,7 @@ def _blocked(blocked: BlockedAction) -> list[Block]:
     nearest = max(blocked.conjuncts, key=lambda c: c.nearest_states, default=None)
     if nearest is not None and nearest.nearest:
         call = f"{blocked.action}({', '.join(value for _, value in nearest.nearest)})"
-        parts.append(f"Closest to firing: {call}, where only {nearest.condition} is false.")
+        parts.append(f"{call} comes closest to happening: only {nearest.condition} is false.")
     return parts
 
 
@@ -63,17 +82,21 @@ def _condition(conjunct: Conjunct) -> str:
 
 def vacuity_blocks(vacuity: Vacuity) -> Iterator[Block]:
     """Yield the mutant that violates each property, the vacuous properties, and the equivalent mutants."""
-    yield Timed(f"{vacuity.tried:,} of {vacuity.mutants:,} mutants tried", Duration(vacuity.seconds), ".")
+    yield Timed(
+        f"The check tried {vacuity.tried:,} of {vacuity.mutants:,} mutants, which are small deliberate mistakes",
+        Duration(vacuity.seconds),
+        ".",
+    )
     yield Table(("property", "violated by"), [(broken.property, broken.mutant) for broken in vacuity.broken])
     accepted = [name for name in vacuity.unbroken if name in vacuity.accepted]
     for title, names in (
         ("No mutant violates", [name for name in vacuity.unbroken if name not in accepted]),
-        ("Built in or intended, and no mutant violates", accepted),
+        ("No mutant violates these either, but they are built in or marked as intended", accepted),
         (f"Undecided ({vacuity.budget})", vacuity.undecided),
-        ("Skipped because they do not hold", vacuity.not_asked),
+        ("Not tested, because they do not hold", vacuity.not_asked),
     ):
         if names:
             yield Lines([f"{title}: {', '.join(names)}."])
     if vacuity.unchanged:
         equivalent = _some(vacuity.unchanged, _UNCHANGED_SHOWN)
-        yield Lines([Heading("Equivalent mutants (same states and steps)"), Bullets(equivalent)])
+        yield Lines([Heading("These mutants change no state and no step"), Bullets(equivalent)])

@@ -1,17 +1,16 @@
-"""The first sentence of the answer of ``check``: the outcome, its reason, and how large the search was.
+"""The first sentence of the answer of ``check``: the outcome and its reason.
 
-    VIOLATED: quota_is_kept. Step 4 breaks it.
-    HOLDS: every property. 144 states (0.05 s).
-    HOLDS: every property. 144 distinct states, 408 transitions, depth 9 (0.01 s, compiled in 0.04 s).    verbose
+`gangproof.designs.verdict_text` words the reason. With ``verbose``, this file adds the statistics of the search::
 
-`gangproof.designs.verdict_text` words the reason. This file adds the figures.
+    VIOLATED: quota_is_kept does not hold. ... Searched: 144 distinct states, 408 transitions, depth 9 (0.01 s).
 """
 
 from typing import Final
 
-from gangproof.designs.verdict_text import finding_text, told_violation
+from gangproof.designs.verdict_text import finding_text
 from gangproof.output.document import Duration, Headline, Timed
 from gangproof.runtime.english import counted
+from model.results.covered import in_sets
 from model.results.verdict import Verdict
 
 _STATES_FOR_BYTES: Final = 10_000
@@ -19,32 +18,27 @@ _STATES_FOR_BYTES: Final = 10_000
 
 
 def headline(verdict: Verdict) -> str:
-    """Return `headline_block` as one line, for a test report."""
-    block = headline_block(verdict)
-    whole = block.block(has_duration=True) if isinstance(block, Timed) else block
-    return whole.text if isinstance(whole, Headline) else whole
+    """Return the outcome and its reason as one line, for a test report."""
+    return f"{verdict.outcome.name}: {finding_text(verdict)}."
 
 
 def headline_block(verdict: Verdict, shown: str | None = None, *, verbose: bool = False) -> Headline | Timed:
     """Return the outcome with its reason, which is about the property ``shown`` if that is violated.
 
-    Without a violation, the number of states and the time follow. ``verbose`` always adds all statistics.
+    ``verbose`` adds the statistics.
     """
     coverage = verdict.coverage
     finding = f"{verdict.outcome.name}: {finding_text(verdict, shown)}"
-    if told_violation(verdict) is not None and not verbose:
-        return Headline(f"{finding}.")
-    total = Duration(coverage.seconds + coverage.compile_seconds)
-    if verdict.has_chosen_sets:  # the reason has counted the sets of the draws or ranges, in place of states
-        return Timed(Headline(finding), total, ".")
-    up_to = f" up to symmetry of {coverage.symmetry}" if coverage.symmetry else ""
-    in_scopes = f" in {counted(len(verdict.scopes), 'scope')}" if verdict.scopes else ""
     if not verbose:
-        states = counted(coverage.distinct_states, "state")
-        return Timed(Headline(f"{finding}. {states}{up_to}{in_scopes}"), total, ".")
+        return Headline(f"{finding}.")
+    if verdict.has_chosen_sets:  # the reason has counted the sets of the draws or ranges, in place of states
+        return Timed(Headline(finding), Duration(coverage.seconds + coverage.compile_seconds), ".")
+    up_to = f" up to symmetry of {coverage.symmetry}" if coverage.symmetry else ""
+    in_scopes = f" in {in_sets(len(verdict.scopes))}" if verdict.scopes else ""
     states = counted(coverage.distinct_states, "distinct state")
     extent = in_scopes or f", {counted(coverage.transitions, 'transition')}, depth {coverage.depth}"
     remarks = [f"compiled in {coverage.compile_seconds:.2f} s"]
     if coverage.distinct_states >= _STATES_FOR_BYTES:
         remarks.append(f"{coverage.bytes_per_state:.0f} bytes per state")
-    return Timed(Headline(f"{finding}. {states}{up_to}{extent}"), Duration(coverage.seconds, remarks=remarks), ".")
+    text = f"{finding}. Searched: {states}{up_to}{extent}"
+    return Timed(Headline(text), Duration(coverage.seconds, remarks=remarks), ".")

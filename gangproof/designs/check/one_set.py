@@ -43,7 +43,10 @@ class OneSet(ParameterSearch):
     def __init__(self, spec: Spec, options: OneSetOptions) -> None:
         built = machine(spec)
         if isinstance(spec, Instance) and is_excluded(spec):
-            raise UsageError(f"{spec.assumption} is false for this set; give other values, ranges or `draws`")
+            raise UsageError(
+                f"the assumption {spec.assumption} is false for these parameters, so there is nothing to check. "
+                "Give other values, ranges or `draws`"
+            )
         self._assumption = spec.assumption if isinstance(spec, Instance) else ""
         self._options = options
         self.machine = built

@@ -34,7 +34,7 @@ class Outputs:
     ) -> None:
         """Raise UsageError if a file cannot be written, or would replace another of this run."""
         if exploration.names and self.manifests_for not in (None, *exploration.names, *BUILT_IN):
-            raise UsageError(f"`only` leaves out {self.manifests_for}")
+            raise UsageError(f"`manifests_for` names {self.manifests_for}, but `only` leaves out that property")
         search.check_properties([self.html_for])
         check_outputs((self.html, OutputKind.PAGE), taken=(checkpoint, resume))
         if self.manifests is not None:

@@ -86,7 +86,10 @@ def rows_of_ranges(
 def why_not_repeatable(instance: Instance) -> str | None:
     """The reason if the machine of a set may depend on the sets that were built before."""
     if (places := kept_state(instance.written)) and not _is_renewed(instance):
-        return f"the spec may keep a value from an earlier call in `{places[0].name}`, and cannot be loaded again"
+        return (
+            f"the spec may keep a value from an earlier call in `{places[0].name}`, so one configuration could affect "
+            "the next. Create that value inside the spec's function"
+        )
     return None
 
 

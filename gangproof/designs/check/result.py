@@ -54,12 +54,17 @@ class Checked(Answer, CheckRecord):
         lines: list[Block] = [*str(self.manifests).splitlines()]
         other, first = self.manifests.property, self.leading_violation
         if shown is None and first is not None and other != first.name:
-            lines.append(Hint("That is not the counterexample above", command=f"--property {other} prints it"))
+            lines.append(
+                Hint(
+                    "These manifests are for another run than the one above",
+                    command=f"To see it, add --property {other}",
+                )
+            )
         return Lines(lines)
 
     def markdown(self, name: str | None = None) -> str:
         """Return the answer as a comment that is fit to post, with the trace of ``name`` or the first violation."""
         told = self.leading_violation if name is None else self[name]
         if told is not None and told.trace is None:
-            raise UsageError(f"there is no trace; {told.name}: {told.how}")
+            raise UsageError(f"there is no run to show for {told.name} ({told.outcome.value}: {told.how})")
         return as_markdown(self, shown=name, command=None if told is None else self.commands.get(told.name))

@@ -37,7 +37,7 @@ def ending_of(run: Replayed, claim: Property | None) -> Ending:
     elif claim is None:  # of the built-in properties, only "deadlock_free" is left
         ending = finite.deadlock(narrator)
     elif claim.is_generated:  # the language has added it, because the spec reads x[holder] and holder may be none
-        heading = narrator.heading(lambda names: f"An index is none {place_of(run.last, names)}")
+        heading = narrator.heading(lambda names: f"The spec uses none as an index {place_of(run.last, names)}")
         ending = Ending(heading.evidence(doc_summary(claim.doc)), block(heading.with_numbers))
     elif claim.kind is PropertyKind.POSSIBLE:  # a goal that must stay reachable
         ending = finite.lost_goal(narrator, claim)

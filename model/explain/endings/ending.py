@@ -139,7 +139,7 @@ class Narrator:
         return blocked(calls, reasoners, blamed) if reasoners else []
 
     def what_blocks(self, calls: list[Blocked]) -> list[Reason]:
-        """Return the lines "admit(app1) is blocked by ...", with "since step N"."""
+        """Return the lines "admit(app1) cannot happen, because ...", with "since step N"."""
         return list(blocked_lines(calls, history=self._since))
 
 

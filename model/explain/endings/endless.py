@@ -3,7 +3,7 @@
 Such a run ends in a loop: it repeats the steps after the state with the number ``start``. If that is its last state,
 the run stays there. Either something that must stop (`finitely_often`) recurs in the loop::
 
-    preempt(job2) is taken again and again, as in step 7.
+    preempt(job2) happens again and again, as in step 7.
 
 or something that must happen never does, which `missed_goal` explains. A last line says whether the run could leave
 the loop, and which steps it neglects.
@@ -42,7 +42,7 @@ def _recurring_action(narrator: Narrator, claim: Property, start: int) -> Ending
     """Name the first step of the loop whose action must stop."""
     loop = enumerate(narrator.run.trace.steps[start:], start + 1)
     number, step = next((number, step) for number, step in loop if step.action in claim.counted)
-    recurs = f"{step.call} is taken again and again"
+    recurs = f"{step.call} happens again and again"
     heading = Heading(with_numbers=f"{recurs}, as in step {number}", with_calls=recurs)
     return Ending(heading.evidence(doc_summary(claim.doc)), block(heading.with_numbers))
 
@@ -54,7 +54,7 @@ def _recurring_state(narrator: Narrator, claim: Property, start: int) -> Ending:
     step, values = next(
         (step, values) for step, values in cases if not run.reasoner(step).value(claim.condition, values)
     )
-    how_often = "stays true forever" if start == run.last else "is true again and again"
+    how_often = "stays true for ever" if start == run.last else "is true again and again"
     event = run.naming.text(claim.event, values)
     heading = narrator.heading(lambda names: f"{event} {how_often}. {capitalised(place_of(step, names))}")
     evidence = narrator.evidence(claim, heading, run.reasoner(step).facts(claim.event, values), cases=[])

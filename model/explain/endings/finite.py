@@ -3,11 +3,11 @@
 Each ending has up to two parts. The first is the *facts* that make the property false, which a *reasoner* finds in one
 state. The second is the *calls* (actions with arguments) that could have helped, and what blocks them::
 
-    After step 9:
+    After step 9, the property is false, because:
       phase[app1] = WAITING, since step 3
     No action can help:
-      admit(app1) is blocked by
-        fits: size[app1] = 3 > 2 = free()
+      admit(app1) cannot happen, because:
+        not fits: size[app1] = 3, which is more than free() = 2
 
 The elements in the facts, here app1, are *blamed*, and their calls are preferred. An ordinary reasoner stops at the
 first fact that is enough, and a *thorough* one finds all. Its argument ``{}`` says that the property has no parameters.
@@ -33,6 +33,7 @@ from model.language import Property, PropertyKind
 from model.language.terms.enabling import Enabled
 from model.results.property_verdict import BUILT_IN_CLAIMS
 from model.results.story import Reason
+from model.results.wording import listed
 
 
 def deadlock(narrator: Narrator) -> Ending:
@@ -43,7 +44,7 @@ def deadlock(narrator: Narrator) -> Ending:
     unfinished = [fact for end in run.semantics.machine.terminals for fact in reasoner.facts(end.condition, {})]
     calls = narrator.blocked_calls(run.semantics.instances, run.last, blamed=elements_of(unfinished))
 
-    heading = narrator.heading(lambda names: f"No action is enabled {place_of(run.last, names)}")
+    heading = narrator.heading(lambda names: f"No action can happen {place_of(run.last, names)}")
     obstacles = [Reason(0, f"{run.semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls]
     evidence = heading.evidence(BUILT_IN_CLAIMS.get(run.trace.violated, ""), first_few(obstacles, MAX_REASONS))
     return Ending(evidence, block(evidence.heading, narrator.what_blocks(calls)), is_stuck=True)
@@ -58,9 +59,10 @@ def broken_claim(narrator: Narrator, claim: Property) -> Ending:
     def place(names: StepNames) -> str:
         return f"in {names(run.last)}" if is_step else place_of(run.last, names)
 
-    heading = place(by_number).capitalize()
+    where = place(by_number).capitalize()
+    heading = f"{where}, the property is false, because"
     violation = narrator.heading(lambda names: f"{claim.name} is violated {place(names)}")
-    evidence = replace(narrator.evidence(claim, violation, facts, cases=[{}]), place=heading)
+    evidence = replace(narrator.evidence(claim, violation, facts, cases=[{}]), place=where)
 
     # An invariant such as ``implies(waits[a], m.enabled(admit, a))`` *demands* that a call is enabled. If it is not,
     # the cause is what blocks that call.
@@ -75,8 +77,8 @@ def broken_claim(narrator: Narrator, claim: Property) -> Ending:
     any_enabled = _sole_any_enabled(demands)
     if obstacles and any_enabled is not None:
         state = narrator.with_history(facts, without=any_enabled) or evidence.reasons
-        exceptions = f" but {', '.join(any_enabled.but)}" if any_enabled.but else ""
-        lines = block(heading, state) + block(f"No action can help{exceptions}", obstacles)
+        exceptions = f" other than {listed(any_enabled.but)}" if any_enabled.but else ""
+        lines = block(heading, state) + block(f"No action{exceptions} can help", obstacles)
         return Ending(evidence, lines, is_stuck=True)
 
     state = narrator.with_history(facts) or evidence.reasons
@@ -95,7 +97,9 @@ def _closest_of_many_demands(
         return block(heading, narrator.with_history(facts))
     other_facts = [fact for fact in facts if fact.kind not in (Kind.ENABLED, Kind.MORE)]
     state = narrator.with_history(other_facts)
-    return block(heading, state) + block("Of the calls that it asks for, this comes closest", obstacles)
+    return block(heading, state) + block(
+        "None of the steps that the property requires can happen. This one comes closest", obstacles
+    )
 
 
 def _sole_any_enabled(demands: list[Fact]) -> Enabled | None:
@@ -113,11 +117,11 @@ def lost_goal(narrator: Narrator, claim: Property) -> Ending:
     facts = [fact for part, bound_values, _ in lost_parts or () for fact in reasoner.facts(part, bound_values)]
 
     heading = narrator.heading(
-        lambda names: f"{claim.name} is false {place_of(run.last, names)}, and no run from there makes it true"
+        lambda names: f"The goal of {claim.name} is false {place_of(run.last, names)}, and can never become true"
     )
     evidence = narrator.evidence(claim, heading, facts, cases=[])
     if lost_parts == []:
-        reason = Reason(0, "each part of it can still become true, but not all at once")
+        reason = Reason(0, "each part of the goal can still become true, but not all at once")
         evidence = replace(evidence, reasons=(reason,))
 
     # A call that lacks a precondition, such as the phase of its job, is blocked for no reason worth telling.

@@ -3,11 +3,10 @@
 The run repeats the steps after the state with the number ``start`` for ever. If there are none, it is *stuck*. For
 "a waiting app is served", the ending may be::
 
-    Never true from step 2 on:
-      served[app1]                                    the goal, for the app that is *blamed*
-      retry(app1) can happen, but changes nothing     a call (an action with arguments) that no run would show
-      admit(app1) is blocked throughout, at best by   the calls that could lead to the goal
-        fits: size[app1] = 3 > 2 = free()
+    From step 2 on, served[app1] never becomes true:      the goal, for the app that is *blamed*
+      retry(app1) can happen, but changes nothing         a call (an action with arguments) that no run would show
+      admit(app1) cannot happen in the loop, because:     the calls that could lead to the goal
+        not fits: size[app1] = 3, which is more than free() = 2
 
 Most calls are blocked in any state, only by a *precondition*: ``finish(app1)`` needs a running app. A reader
 wants those that a *decision* stops, which is a comparison of amounts or ranks such as the one above.
@@ -15,7 +14,6 @@ wants those that a *decision* stops, which is a comparison of amounts or ranks s
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from typing import Final
 
 from model.explain.blocked import Blocked, Elements, blocked_lines, is_about_others
 from model.explain.decisions import omissions_of
@@ -28,9 +26,6 @@ from model.language.terms.walking import children
 from model.results.story import Reason, marked
 from model.semantics import Environment, Instance
 from model.semantics.liveness import arguments
-
-_THROUGHOUT: Final = " throughout, at best"
-"""Follows "is blocked" for a loop, whose most favourable state is the one that is explained."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,12 +64,13 @@ def missed_goal(narrator: Narrator, claim: Property, start: int) -> Ending:
     if claim.doc and not claim.parameters and not is_stuck:
         lines = idle_call
         if calls and _is_stopped_by_decision(calls[0]):
-            lines = [*idle_call, *blocked_lines(calls, when=_THROUGHOUT)]
-        return Ending(evidence, block("In the loop", lines) if lines else ())
+            lines = [*idle_call, *blocked_lines(calls, is_in_loop=True)]
+        return Ending(evidence, block("Why the goal is never reached", lines) if lines else ())
 
-    obstacles = narrator.what_blocks(calls) if is_stuck else blocked_lines(calls, when=_THROUGHOUT)
-    owed = f"Never true from step {since} on" if since else "Never true"
-    return Ending(evidence, block(owed, [Reason(0, goal), *idle_call, *obstacles]), is_stuck=is_stuck)
+    obstacles = narrator.what_blocks(calls) if is_stuck else blocked_lines(calls, is_in_loop=True)
+    owed = f"From step {since} on" if since else "In this run"
+    lines = [*idle_call, *obstacles]
+    return Ending(evidence, block(f"{owed}, {goal} never becomes true", lines), is_stuck=is_stuck)
 
 
 def _violations(run: Replayed, claim: Property, start: int) -> Iterator[_Violation]:

@@ -78,15 +78,22 @@ class Wording:
                 # A comparison of a comparison would read as a chain.
                 first = self._within(left, env, strength + (strength == COMPARISON))
                 return f"{first} {_WORDS.get(op, op)} {self._within(right, env, strength + 1)}", strength
-            case Quantified(kind=kind, symbols=symbols, body=body):
+            case Quantified(kind=kind, symbols=symbols):
                 outer, self._bound = self._bound, dict(self._bound)
                 visible = self._visible_names(expr, env)
                 for symbol in symbols:
                     self._bound[symbol.uid] = unused_name(symbol.name, {*visible, *self._bound.values()})
                 loops = " ".join(f"for {self._bound[s.uid]} in {self._domain(s)}" for s in symbols)
+                body, condition = self._filtered(expr)
+                if condition is not None:
+                    loops += f" if {self.text(condition, env)}"
                 text, self._bound = self.text(body, env), outer
                 return f"{kind}({text} {loops})", ATOM
         raise TypeError(f"not an expression: {expr!r}")
+
+    def _filtered(self, expr: Quantified) -> tuple[Expr, Expr | None]:
+        """The body of ``expr``, and a condition to write after its loops, as in ``sum(x for a in App if c)``."""
+        return expr.body, None
 
     def _visible_names(self, expr: Expr, env: Mapping[int, int]) -> set[str]:
         """The names of the parameters that ``expr`` mentions. A helper's quantifier may use the same ones."""

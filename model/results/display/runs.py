@@ -28,7 +28,7 @@ from gangproof.output.text import WIDTH, to_text
 from gangproof.output.text_runs import steps_text
 from model.results.property_verdict import PropertyVerdict
 from model.results.story import Reason, Row, Story
-from model.results.trace import Evidence, Trace, show, summary
+from model.results.trace import Evidence, Trace, is_generated, show, summary
 
 _IN_HTML: Final = Medium.NOTEBOOK | Medium.PAGE
 
@@ -104,9 +104,13 @@ def all_steps(trace: Trace) -> Steps:
     """Return the initial state, and each step with all that it has changed."""
     steps = [StepRow(numbers="0", action="initial state", changes=["; ".join(summary(trace.initial))])]
     for number, (step, changed) in enumerate(zip(trace.steps, trace.changes(), strict=True), 1):
-        changes = [f"{name}: {show(before)} -> {show(after)}" for name, (before, after) in changed.items()]
+        changes = [
+            f"{name}: {show(before)} -> {show(after)}"
+            for name, (before, after) in changed.items()
+            if not is_generated(name)
+        ]
         if step.fault is not None:
-            changes.append(f"FAULT: {step.fault}")
+            changes.append(f"ERROR: {step.fault}")
         steps.append(StepRow(numbers=str(number), action=step.call, changes=changes or ["nothing"]))
     loop_start = None if trace.loop_start is None else trace.loop_start + 1
     return Steps(steps=steps, loop_start=loop_start, is_complete=True)
@@ -118,7 +122,7 @@ def all_steps_text(trace: Trace, width: int | None) -> str:
 
 
 def evidence_blocks(evidence: Evidence) -> list[Block]:
-    """Return the heading with its reasons, and for a lasso whether it is forced."""
+    """Return the heading with its reasons, and for a loop whether it is forced."""
     heading = Fact(0, evidence.heading + (":" if evidence.reasons else "."))
     reasons = [Fact(reason.depth + 1, reason.text) for reason in evidence.reasons]
     return [Facts([heading, *reasons], is_finding=True), evidence.assumptions.text if evidence.assumptions else ""]
