@@ -1,6 +1,5 @@
-"""`make demo`: the README's uses, shown with public commands. It fails if a verdict is unexpected."""
+"""`make demo`: shows the uses of gangproof with public commands. It fails if a verdict is unexpected."""
 
-import re
 import shlex
 import shutil
 import subprocess
@@ -11,82 +10,65 @@ from typing import NamedTuple
 
 FOLDER = Path("build/demo")
 WIDTH = 80
-PASSED, VIOLATED = 0, 1
-WHOLE = r"(?s).*"
-FIRST_PARAGRAPH = r"(.+\n)+"
-THREE_PARAGRAPHS = r"((.+\n)+\n){2}(.+\n)+"
-VERDICT = r"PASSED.*\n(  .*\n)*"
+SUCCESS, VIOLATED = 0, 1
 
 
 class Step(NamedTuple):
-    """A command, the sentence before it, and the exit status and the words that its result must have."""
+    """A command, the paragraph before it, and the exit status that it must have."""
 
     story: str
     command: str
-    status: int = PASSED
-    words: str = ""
-    shown: str = WHOLE
-    """A pattern for the part of the result that is printed."""
+    status: int = SUCCESS
 
 
 STEPS = (
     Step(
-        "1. A proof. Gangs reserve placeholders under a quota, on instances that come and go. This takes about 20 "
-        "seconds.",
-        "prove reservation --any",
-        words="HOLDS",
-    ),
-    Step(
-        "2. A counterexample. In YuniKorn's design, two queues under one quota let each gang hold a part and wait for "
-        "the other. This is the shortest such run.",
-        f"check yunikorn capacity=3 queues=two_leaves --trace-format table --html {FOLDER}/blocked.html",
+        "1. Verify invariants. A gang in YuniKorn reserves room with one placeholder for each pod. gangproof tries "
+        "every order of events, and finds two gangs that each reserve part of a quota and then wait for each other.",
+        f"check yunikorn capacity=3 queues=two_leaves --html {FOLDER}/blocked.html",
         VIOLATED,
-        "VIOLATED: no_starving_gangs",
     ),
     Step(
-        "3. Its repair. A gang begins only if the quota covers what others still need.",
-        "check yunikorn capacity=3 queues=two_leaves gate=reserves",
-        words="HOLDS: every property",
-        shown=FIRST_PARAGRAPH,
+        "2. Review a change. With the repair gate=reserves, a gang begins to reserve only if the quota also covers "
+        "what the other gangs still need. gangproof compares the design before and after the repair.",
+        "diff yunikorn yunikorn capacity=3 queues=two_leaves --new gate=reserves",
     ),
     Step(
-        "4. Tests of the reference scheduler, on generated events and clusters.",
+        "3. Prove a design. A check covers a few gangs and nodes, and a proof covers any number of them. This design "
+        "has a quota and an autoscaler. Its proof takes about 20 seconds.",
+        "prove reservation --any",
+    ),
+    Step(
+        "4. Compare greedy with optimal. Two jobs run on this cluster, and two wait. gangproof compares the choice of "
+        "kube-scheduler with the best placement.",
+        f"example busy-cluster {FOLDER}/busy",
+    ),
+    Step("", f"compare {FOLDER}/busy --policy kubernetes --html {FOLDER}/placements.html"),
+    Step(
+        "5. Test a scheduler's code. gangproof sends random events to its Python version of YuniKorn, and checks that "
+        "the design allows every step.",
         "fuzz --spec yunikorn size=3 --driver reference --inputs 5000",
-        words="PASSED",
-        shown=VERDICT,
-    ),
-    Step("", "fuzz --policy yunikorn --clusters 100", words="PASSED", shown=VERDICT),
-    Step(
-        "5. Greedy against optimal. This cluster is yours to edit.",
-        f"example eight-shapes {FOLDER}/cluster",
-        shown="",
-    ),
-    Step(
-        "",
-        f"compare {FOLDER}/cluster --samples 100 --html {FOLDER}/ranking.html",
-        words="although all would fit",
-        shown=THREE_PARAGRAPHS,
     ),
 )
 ENDING = f"""
-The pictures are in {FOLDER}/blocked.html and {FOLDER}/ranking.html.
-To repeat a command and see its whole answer, first run: . .venv/bin/activate
-To review a design in a notebook, run: make lab"""
+To see the pictures, open these files in a browser:
+  {FOLDER}/blocked.html
+  {FOLDER}/placements.html
+To run these commands yourself, first run: . .venv/bin/activate
+To write a spec of your own, follow docs/tutorials/verify-invariants.md."""
 
 
 def run(step: Step) -> None:
-    """Print the command and its result, and exit if the result is not the expected one."""
+    """Print the command and its whole answer, and exit if the verdict is not the expected one."""
     if step.story:
-        print(f"\n{textwrap.fill(step.story, WIDTH)}\n")
+        print(f"\n{textwrap.fill(step.story, WIDTH, break_on_hyphens=False)}\n")
     lines = textwrap.wrap(f"$ gangproof {step.command}", WIDTH - 2, subsequent_indent="    ", break_on_hyphens=False)
     print(" \\\n".join(lines), flush=True)
     command = [sys.executable, "-m", "gangproof", *shlex.split(step.command)]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    shown = re.search(step.shown, result.stdout)
-    if result.returncode != step.status or shown is None or step.words not in shown[0]:
-        print(result.stdout, flush=True)
-        sys.exit(f"The demo failed: expected exit status {step.status} and {step.words!r}, got {result.returncode}.")
-    print(shown[0], end="", flush=True)
+    print(result.stdout, end="", flush=True)
+    if result.returncode != step.status:
+        sys.exit(f"The demo failed: this command exited with status {result.returncode} instead of {step.status}.")
 
 
 def main() -> None:

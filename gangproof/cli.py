@@ -21,7 +21,7 @@ import traceback
 
 import click
 
-from gangproof.commands.group import LazyGroup, verbatim
+from gangproof.commands.group import LazyGroup
 from gangproof.commands.guesses import in_one_line
 from gangproof.commands.messages import print_message
 from gangproof.runtime.errors import UserError, explain_platform
@@ -40,23 +40,21 @@ _OUTPUT_IS_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
 
 @click.group(
     cls=LazyGroup,
-    epilog=verbatim(
-        "Get started",
-        [
-            "example reservation",
-            "check reservation/design.py --draws 100",
-            "prove reservation --any",
-            "example busy-cluster busy",
-            "compare busy/jobs.csv --nodes busy/nodes.csv --policy kubernetes",
-            "example notebooks",
-            "COMMAND --help",
-        ],
-    ),
+    epilog="For the options and examples of a command, run: gangproof COMMAND --help",
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
 )
 @click.version_option(__version__)
 def cli() -> None:
-    """Verify invariants of gang schedulers, compare greedy with optimal placements, and review designs."""
+    """gangproof is a laboratory for gang schedulers. It has three main uses.
+
+    \b
+    1. Verify the invariants of a design, written in Python as a "spec":
+         gangproof check reservation
+    2. Compare a scheduler's greedy placements with the optimum:
+         gangproof example busy-cluster busy && gangproof compare busy
+    3. Review a change to a design, in a terminal or in a notebook:
+         gangproof example notebooks
+    """
 
 
 def main(arguments: list[str] | None = None) -> None:

@@ -1,5 +1,7 @@
 """The command ``gangproof example``."""
 
+import shlex
+
 import click
 
 from gangproof.inputs.example import example, examples_by_use
@@ -10,10 +12,12 @@ from gangproof.output.text import paragraph
 @click.argument("name", required=False)
 @click.argument("folder", required=False)
 def command(name: str | None, folder: str | None) -> None:
-    """List the bundled examples, or copy the example NAME into FOLDER (default: ./NAME).
+    """List the bundled examples, or copy the example NAME into a new FOLDER.
 
-    To write a design of your own, begin with reservation. A name such as yunikorn:design copies that design.py, by
-    default into ./yunikorn-design.
+    The default FOLDER is ./NAME. Its README.md has commands to try.
+
+    To start a design of your own, copy the example reservation. To edit the design of a real scheduler, give a name
+    such as yunikorn:design, which copies one file into ./yunikorn-design.
     """
     if name is None:
         groups = examples_by_use()
@@ -23,11 +27,12 @@ def command(name: str | None, folder: str | None) -> None:
             for entry, title in titles.items():
                 click.echo(paragraph(f"  {entry:<{width}}  {title}", indent=" " * (width + 4)))
             click.echo()
-        click.echo("Copy one with: gangproof example NAME")
+        click.echo("To copy an example into a new folder, run: gangproof example NAME")
         return
     target = example(name, folder)
     if (readme := target / "README.md").exists():
-        click.echo(paragraph(f"Copied to {target}. See {readme} for commands to try."))
+        click.echo(paragraph(f"The example is in {target}/. For commands to try, see {readme}."))
     else:
         (file,) = target.iterdir()
-        click.echo(paragraph(f"Copied to {file}. Edit it, and give its path to gangproof check."))
+        click.echo(paragraph(f"The design is in {file}. Edit that file, and then run:"))
+        click.echo(f"  gangproof check {shlex.quote(str(file))}")

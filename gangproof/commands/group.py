@@ -14,13 +14,13 @@ from typing import Any
 
 import click
 
-from gangproof.commands.catalogue import COMMANDS, MAIN_COMMANDS, SECTIONS
+from gangproof.commands.catalogue import COMMANDS, SECTIONS
 from gangproof.commands.guesses import no_such_command
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.streams import descriptor_of, redirected
 
 
-def verbatim(title: str, commands: list[str]) -> str:
+def _verbatim(title: str, commands: list[str]) -> str:
     """Return a paragraph of commands that click does not rewrap."""
     return "\n".join(["\b", f"{title}:", *(f"  gangproof {command}" for command in commands)])
 
@@ -63,7 +63,7 @@ class LazyGroup(click.Group):
         command = module.command
         assert isinstance(command, click.Command)
         command.context_class = _Context
-        command.epilog = verbatim("Example", [f"{cmd_name} {words}" for words in COMMANDS[cmd_name].examples])
+        command.epilog = _verbatim("Example", [f"{cmd_name} {words}" for words in COMMANDS[cmd_name].examples])
         return command
 
     def resolve_command(
@@ -87,9 +87,13 @@ class LazyGroup(click.Group):
             message = re.sub(r"`(\w+)`", lambda found: flags.get(found[1], found[0]), str(error))
             raise click.UsageError(message, click.Context(command, ctx, name)) from None
 
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List the commands before the options, which are only --help and --version."""
+        self.format_commands(ctx, formatter)
+        click.Command.format_options(self, ctx, formatter)
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, COMMANDS))
-        others = {title: [name for name in names if name not in MAIN_COMMANDS] for title, names in SECTIONS.items()}
-        for title, names in {"Main commands": MAIN_COMMANDS, **others}.items():
+        for title, names in SECTIONS.items():
             with formatter.section(title):
                 formatter.write_dl([(name.ljust(width), COMMANDS[name].summary) for name in names])

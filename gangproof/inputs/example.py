@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import difflib
 import re
 import shlex
 import shutil
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
@@ -18,23 +20,27 @@ _OUTWARD_LINK = re.compile(r"\[(?P<text>[^][]*)\]\(\.\./\.\./(?P<path>[^)#]+)[^)
 
 _SPECS: Final = Path(__file__).resolve().parents[2] / "specs"
 _SPEC_FILES: Final = {
-    **{f"{name}:design": f"The design.py of the spec {name}" for name in SOURCE_DESIGNS},
-    "yunikorn:extensions": "Five variations of YuniKorn's design",
+    "yunikorn:design": "YuniKorn's gang scheduling",
+    "ray:design": "Ray's autoscaler",
+    "volcano:design": "Volcano's fair share between namespaces",
+    "predicate_cache:design": "Volcano's cache of nodes that rejected a pod",
+    "kubernetes:design": "The scheduling of Kubernetes PodGroups",
+    "yunikorn:extensions": "Five changes to YuniKorn's design",
 }
 """The title of each file of a bundled spec that can be copied by itself, as SPEC:MODULE."""
 
 _USES: Final = {
-    "Edit a design": ("reservation", *_SPEC_FILES),
-    "Review and prove changes": ("notebooks", "gang-conservation", "queue-tree", "async-interface", "volcano-order"),
-    "Compare greedy with optimal": (
+    "Verify the invariants of a design": ("reservation", *_SPEC_FILES, "async-interface", "volcano-order"),
+    "Compare greedy placements with the optimum": (
         "busy-cluster", "job-table", "greedy-loses", "eight-shapes", "stranded-gpus", "openb-sample",
     ),
+    "Review a change to a design": ("notebooks", "gang-conservation", "queue-tree"),
     "Test a scheduler": (
         "own-scheduler", "own-driver", "scenarios", "gang-log", "logs",
         "real-kubernetes", "real-ray", "real-volcano", "real-yunikorn",
     ),
 }  # fmt: skip
-_OTHER_USE: Final = "Ask about a cluster"
+_OTHER_USE: Final = "Review a cluster"
 
 
 def _folders() -> dict[str, Path]:
@@ -45,7 +51,15 @@ def _folders() -> dict[str, Path]:
 
 
 def examples() -> dict[str, str]:
-    """Return the title of each bundled example, by name."""
+    """Return the names and titles of the bundled example folders.
+
+    Returns:
+        A dictionary from each name to a title of one line. Pass a name to `example` to copy that folder.
+
+    Example:
+        >>> gangproof.examples()["notebooks"]
+        'Design reviews as Jupyter notebooks'
+    """
     titles = {}
     for name, folder in _folders().items():
         heading = (folder / "README.md").read_text(encoding="utf-8").partition("\n")[0]
@@ -70,18 +84,29 @@ def missing_example_hint(message: str) -> str:
 
 
 def example(name: str, destination: str | Path | None = None) -> Path:
-    """Copy an example into a new folder, by default ./NAME, and return the folder.
+    """Copy a bundled example into a new folder.
 
-    A name such as ``yunikorn:design`` copies that design.py, by default into ./yunikorn-design.
-    Raises InputError for an unknown name, and if the folder exists or cannot be written.
+    Args:
+        name: A name from `examples`. A name such as ``yunikorn:design`` copies only the design.py of that spec.
+        destination: The folder to create. The default is the example's name, with a hyphen in place of a colon.
+
+    Returns:
+        The path of the new folder.
+
+    Raises:
+        UserError: The name is unknown, or the folder already exists or cannot be written.
+
+    Example:
+        >>> folder = gangproof.example("busy-cluster", "busy")
+        >>> sorted(file.name for file in folder.glob("*.csv"))
+        ['jobs.csv', 'nodes.csv']
     """
     name = name.removesuffix("/")
     if name == "reservation:design":
         name = "reservation"
     known = examples() | _SPEC_FILES
     if name not in known:
-        advice = f"write {name}:design" if name in SOURCE_DESIGNS else f"choose one of {', '.join(known)}"
-        raise InputError(f"unknown example {name!r}; {advice}", "")
+        raise InputError(f"there is no example named {name!r}. {_advice_for_unknown(name, known)}", "")
     target = Path(destination or name.replace(":", "-"))
     try:
         target.mkdir(parents=True)
@@ -91,10 +116,17 @@ def example(name: str, destination: str | Path | None = None) -> Path:
         else:
             _copy_folder(name, target)
     except FileExistsError:
-        raise InputError("already exists; remove it or name another folder", "", str(target)) from None
+        raise InputError(
+            "this path already exists. Remove it, or name another folder for the copy.", "", str(target)
+        ) from None
     except OSError as error:
-        raise InputError(f"cannot be written: {error.strerror}", "", str(target)) from None
+        raise InputError(f"the example cannot be written there: {error.strerror}", "", str(target)) from None
     return target
+
+
+def _advice_for_unknown(name: str, known: Iterable[str]) -> str:
+    similar = [f"{name}:design"] if name in SOURCE_DESIGNS else difflib.get_close_matches(name, known, n=1)
+    return f"Did you mean {similar[0]}?" if similar else "To list the examples, run: gangproof example"
 
 
 def _copy_folder(name: str, target: Path) -> None:

@@ -16,9 +16,10 @@ def test_each_result_fits_a_screen_and_the_named_pages_have_pictures(tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
     assert max(map(len, done.stdout.splitlines())) <= 80
     story = re.compile(r"^(?:\d\. (?:.+\n)+\n)?\$ gangproof (?:.*\\\n)*.*\n", re.MULTILINE)
-    results = story.split(done.stdout.partition("The pictures are")[0])[1:]
-    assert len(results) == 7
-    assert max(len(result.strip().splitlines()) for result in results) <= 24
+    results = story.split(done.stdout.partition("To see the pictures")[0])[1:]
+    expected = ("VIOLATED", "HOLDS", "HOLDS", "build/demo/busy", "16 GPUs", "PASSED")
+    assert [words for words, result in zip(expected, results, strict=True) if words not in result] == []
+    assert max(len(result.strip().splitlines()) for result in results) <= 40
     pages = set(re.findall(r"build/demo/\w+\.html", done.stdout))
     assert len(pages) == 2
     assert all("svg" in (tmp_path / page).read_text() for page in pages)

@@ -43,6 +43,26 @@ def test_no_arguments_prints_the_help(capsys: pytest.CaptureFixture[str]) -> Non
     assert capsys.readouterr().err == expected
 
 
+def test_the_first_screen_has_the_main_commands_and_no_rare_one(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["--help"]) == 0
+    listed = [line.split()[0] if line.strip() else "" for line in capsys.readouterr().out.splitlines()]
+    assert set(COMMANDS) <= set(listed)
+    assert {"check", "prove", "compare", "diff", "example"} <= set(listed[:24])
+    assert not {"migrate", "slice", "replay", "scenario", "verify-certificate"} & set(listed[:24])
+
+
+@pytest.mark.extended
+def test_the_commands_of_the_three_uses_run(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert run(["--help"]) == 0
+    lines = re.findall(r"^ {7}(gangproof .*)", capsys.readouterr().out, re.MULTILINE)
+    assert len(lines) == 3
+    for command in " && ".join(lines).split(" && "):
+        assert run(shlex.split(command)[1:]) == 0, command
+
+
 @pytest.mark.slow
 def test_examples_run_in_order(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
