@@ -5,6 +5,7 @@ import re
 import pytest
 
 from tests.helpers.docs.console_blocks import ROOT, Command, blocks, run, steady
+from tests.helpers.docs.pictures import PICTURES, drawn
 
 OWN_TESTS = {"simulation.md"}
 PAGES = [
@@ -26,6 +27,12 @@ def test_every_command_prints_what_the_page_shows(page) -> None:
         assert steady(printed) == steady(command.printed), (
             f"$ {command.line}\n{printed}\nIf this is right, run: make generated"
         )
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("picture", PICTURES)
+def test_each_picture_shows_the_code_above_it(picture) -> None:
+    assert (ROOT / picture).read_text(encoding="utf-8") == drawn(picture), f"run: make generated ONLY={picture}"
 
 
 def test_every_tutorial_and_how_to_has_an_example_that_is_run() -> None:

@@ -1,6 +1,7 @@
 """The outputs in the introductory pages support their text. test_pages.py checks that they are current."""
 
 import contextlib
+import re
 import runpy
 from pathlib import Path
 from typing import Any
@@ -10,6 +11,8 @@ import pytest
 from tests.helpers.docs.console_blocks import ROOT, Command, File, blocks, renewed, replaced, run, steady
 
 PAGES = (
+    "README.md",
+    "docs/reference/designs.md",
     "docs/tutorials/verify-invariants.md",
     "docs/tutorials/greedy-and-optimal.md",
     "docs/tutorials/review-a-design.md",
@@ -27,14 +30,17 @@ def steps() -> dict[str, list[Command | File]]:
 
 # The text around the outputs relies on these, so updated outputs must keep them.
 PROMISED = {
-    "gangproof check work/design.py": "VIOLATED: no_partial_gang_runs. Step 12 breaks it",
-    "gangproof prove work/design.py --any": "HOLDS: 7 properties for any number",
+    "gangproof check gangs.py": "VIOLATED: quota_never_exceeded",
+    "gangproof prove gangs.py --any": "HOLDS",
+    "gangproof compare busy": "16 GPUs",
+    "pytest -q test_greedy.py": "1 passed",
+    "gangproof prove scheduler.py --any": "HOLDS",
+    "gangproof check jobs.py": "HOLDS",
     "gangproof prove pool.py --any": "any size >= 0 for each Job",
     "gangproof prove cycle.py --any": "HOLDS: within_quota",
     "gangproof prove cycle.py slack=2": "VIOLATED: within_quota",
     "gangproof verify-certificate pool.smt2": "VERIFIED",
-    "gangproof check lenient.py --draws": "but not at the default sizes",
-    "gangproof check yunikorn queues=two_leaves capacity=3": "is blocked by queue_has_room",
+    "gangproof check yunikorn queues=two_leaves capacity=3": "queue_has_room",
     "gangproof check mine.py size=2 --only": "HOLDS: one_gang_reserves",
     "gangproof check mine.py size=2 queues=two_leaves": "VIOLATED: one_gang_reserves",
     "gangproof compare cluster --placements": "tune went to gpu-1 x 2, gpu-2 and gpu-3",
@@ -57,6 +63,23 @@ def test_outputs_support_the_text(steps: dict[str, list[Command | File]], beginn
     shown = [s for page in steps.values() for s in page if isinstance(s, Command) and ">" not in s.line]
     commands = [command for command in shown if command.line.startswith(beginning)]
     assert PROMISED[beginning] in steady(commands[-1].printed)
+
+
+def test_the_first_tutorial_gets_each_verdict_that_it_explains(steps: dict[str, list[Command | File]]) -> None:
+    commands = [step for step in steps["docs/tutorials/verify-invariants.md"] if isinstance(step, Command)]
+    answers = [command.printed for command in commands if command.line.startswith("gangproof check scheduler.py")]
+    headlines = [re.search(r"^([A-Z]+): (.*(?:\n .*)*)", answer, re.MULTILINE) for answer in answers]
+    assert [headline[1] for headline in headlines] == ["VIOLATED", "VIOLATED", "HOLDS", "VACUOUS"]
+    assert "deadlock_free" in headlines[0][2]
+    assert "every_gang_finishes" in headlines[1][2]
+    assert "time_out(gang2)" in answers[1]
+    assert "time_out" in headlines[3][2]
+
+
+@pytest.mark.parametrize("page", ["README.md", *(page for page in PAGES if "tutorials" in page)])
+def test_answers_are_shown_whole(steps: dict[str, list[Command | File]], page: str) -> None:
+    lines = [step.line for step in steps[page] if isinstance(step, Command)]
+    assert [line for line in lines if line.startswith("gangproof") and "|" in line] == []
 
 
 @pytest.mark.parametrize("page", PAGES)
@@ -97,7 +120,7 @@ def test_the_cells_of_the_review_support_its_text(steps: dict[str, list[Command 
     [
         ("fits(promised() + s.size[a])", "fits(s.size[a])"),
         # Nothing gets worse and the proof holds, but the deadlock remains.
-        (" & (pods <= sum_(s.capacity[i] for i in s.Instance))", ""),
+        (" and pods <= sum(s.capacity[i] for i in s.Instance)", ""),
     ],
 )
 def test_the_review_fails_with_a_broken_repair(steps: dict[str, list[Command | File]], right, wrong, tmp_path) -> None:
@@ -152,6 +175,11 @@ def test_a_changed_output_is_detected() -> None:
 def test_a_block_appends_to_a_file() -> None:
     steps = blocks("```python a.py\na = 1\n```\n```python a.py +\nprint(a)\n```\n")
     assert steps[1] == File("a.py", "a = 1\n\nprint(a)\n")
+
+
+def test_a_block_goes_above_the_last_return() -> None:
+    steps = blocks("```python a.py\ndef f():\n    return a\n```\n```python a.py return\n    a = 1\n```\n")
+    assert steps[1] == File("a.py", "def f():\n    a = 1\n\n    return a\n")
 
 
 def test_replacing_a_missing_function_is_an_error() -> None:

@@ -13,7 +13,7 @@ from gangproof.placements.rankings.figure import dot_plot
 from gangproof.review.snapshots.public import LITERALS_FILE
 from gangproof.runtime.owners import CHECKSUMS
 from specs.registry import SLICED
-from tests.helpers.docs import console_blocks
+from tests.helpers.docs import console_blocks, pictures
 from tests.helpers.gangproof.public_texts import public_texts
 from tests.helpers.model import language_page
 from tests.helpers.notebooks import executed
@@ -47,6 +47,8 @@ def jobs(max_states: int) -> Iterator[Job]:
     for spec in edition_pages.SCOPES:
         yield edition_pages.page(spec), lambda _, spec=spec: edition_pages.written(spec)
     yield ROOT / "docs" / "ranking.svg", lambda _: ranking_plot()
+    for picture in pictures.PICTURES:
+        yield ROOT / picture, lambda _, picture=picture: pictures.drawn(picture)
     for table in sorted(specs.rglob("sizes.csv")):
         yield table, functools.partial(derived.with_sizes, table.parent.relative_to(specs).as_posix(), max_states)
     for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]:

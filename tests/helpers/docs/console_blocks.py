@@ -1,10 +1,10 @@
 """Shell sessions in Markdown: run, compare and update them.
 
 In a fenced ``console`` block a line that starts with ``$ `` is a command; the lines up to the next one are what it
-prints, standard output and errors together. A fenced ``python NAME.py`` or ``yaml NAME`` block
-writes that file;
-``python NAME.py FUNCTION`` replaces that function in it, and ``python NAME.py +`` appends to it. All
-blocks of a document run in order, in one shell and one empty directory with the repository's ``examples`` beside it.
+prints, standard output and errors together. A fenced ``python NAME.py`` or ``yaml NAME`` block writes that file.
+``python NAME.py FUNCTION`` replaces that function in it, ``python NAME.py return`` inserts above its last ``return``,
+and ``python NAME.py +`` appends to it. All blocks of a document run in order, in one shell and one empty directory
+with the repository's ``examples`` beside it.
 
 ``make generated`` updates the outputs.
 """
@@ -35,6 +35,7 @@ _FORWARD = r"""gangproof() {
 # Output that depends on the clock or the allocator.
 _VOLATILE = (
     (re.compile(r"\b\d+\.\d+ s\b"), "0.00 s"),
+    (re.compile(r"(?<=passed in )\d+\.\d+s( \(\d+:\d+:\d+\))?"), "0.00s"),  # pytest's summary
     (re.compile(r"\b\d+ bytes per state"), "0 bytes per state"),
     (re.compile(r"\b\d+ s of exploration"), "0 s of exploration"),
     # the column of seconds in the table of `compare`
@@ -68,6 +69,10 @@ def blocks(document: str) -> list[Command | File]:
                 found += _commands(block["body"])
             case ["python", name, "+"]:
                 texts[name] += "\n" + block["body"]
+                found.append(File(name, texts[name]))
+            case ["python", name, "return"]:
+                above, keyword, rest = texts[name].rpartition("    return ")
+                texts[name] = f"{above}{block['body']}\n{keyword}{rest}"
                 found.append(File(name, texts[name]))
             case ["python" | "yaml", name, *function]:
                 texts[name] = replaced(texts[name], function[0], block["body"]) if function else block["body"]
