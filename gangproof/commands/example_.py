@@ -31,7 +31,7 @@ def command(name: str | None, folder: str | None) -> None:
         return
     target = example(name, folder)
     if (readme := target / "README.md").exists():
-        click.echo(paragraph(f"The example is in {target}/. For commands to try, see {readme}."))
+        click.echo(paragraph(f"The example is in {target}/. Its {readme.name} has commands to try."))
     else:
         (file,) = target.iterdir()
         click.echo(paragraph(f"The design is in {file}. Edit that file, and then run:"))
