@@ -118,12 +118,14 @@ def run(arguments: list[str] | None = None) -> int:
 
 
 def _report_user_error(error: UserError) -> int:
-    from gangproof.inputs.example import missing_example_hint
+    from gangproof.inputs.example import missing_example
 
     # An error of a reader carries the warnings that came before it, which may explain it.
     for warning in getattr(error, "warnings", ()):
         print_message(f"warning: {warning}")
-    print_message(f"error: {error}{missing_example_hint(str(error))}")
+    print_message(f"error: {error}")
+    if name := missing_example(str(error)):
+        click.echo(f"To copy this example here, run: gangproof example {name} examples/{name}", err=True)
     return error.exit_status
 
 

@@ -75,12 +75,12 @@ def examples_by_use() -> dict[str, dict[str, str]]:
     return {**groups, _OTHER_USE: titles}
 
 
-def missing_example_hint(message: str) -> str:
-    """Return advice if an error names examples/NAME, which exists only in a clone."""
+def missing_example(message: str) -> str | None:
+    """Return NAME if an error quotes the path examples/NAME, which exists only in a clone."""
     for name in re.findall(r"(?<![\w/-])(?:\./)?examples/([\w-]+)", message):
         if name in _folders() and not Path("examples", name).exists():
-            return f"; to get this example, run: gangproof example {name} examples/{name}"
-    return ""
+            return str(name)
+    return None
 
 
 def example(name: str, destination: str | Path | None = None) -> Path:
