@@ -33,6 +33,8 @@ if settings().derandomize:
     providers._get_local_constants = lambda: providers._local_constants
 # Idle BLAS threads would spin in every process that imports numpy.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+# The tests keep every CPU busy, and many count calls, which they would not see in a worker.
+os.environ["GANGPROOF_WORKERS"] = "1"
 # A shell ignores Ctrl-C for what it runs in the background, and the processes that tests interrupt would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 

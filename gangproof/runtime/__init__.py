@@ -11,7 +11,8 @@ Every other package of the project may import this one, which therefore imports 
     display_names                     show a gang with a generated name by the name of its owner
     files, streams                    whether an output may replace a file, and what may be printed on a terminal
     deadline, interrupts, progress    limit, stop and show long work
-    workers, backends                 run it in other processes, or on a Ray or Dask cluster
+    parallel, forks, capacity         spread a search over the CPUs that this process may use
+    workers, backends                 run a sweep in other processes, or on a Ray or Dask cluster
     user_files, imports, cells        load a user's file, and notice when it or a notebook's cell has changed
     user_modules                      name that file, so that the workers of its process pool can import it
     hangs                             tell a hang of a user's code from a pause of the machine

@@ -14,10 +14,10 @@ _WATCH_SECONDS: Final = 0.5
 def start_worker(parent: int, names: Mapping[str, bool]) -> None:
     """Work for the process ``parent``, whose `names_in_use` are ``names``."""
     follow(names)
-    end_with(parent)
+    _end_with(parent)
 
 
-def end_with(parent: int) -> None:
+def _end_with(parent: int) -> None:
     """Exit this process when the process ``parent`` is gone."""
 
     def watch() -> None:

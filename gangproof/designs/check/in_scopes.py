@@ -20,6 +20,7 @@ from gangproof.designs.check.parameter_search import ParameterSearch
 from gangproof.designs.scopes import explore_scopes, in_scopes, warnings_of_omitted
 from gangproof.designs.specs import Instance, check_properties
 from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.parallel import limited_to
 from model.language.terms.components import DEFAULT_SCOPE, Scope
 from model.results.merging import merged
 from model.results.verdict import Verdict
@@ -90,6 +91,13 @@ class Draws(Scopes):
         started = time.monotonic()
         verdict = super().run(exploration)
         deadline = Deadline(exploration.time_limit, exploration.stop, spent=time.monotonic() - started)
-        return with_draws(
-            verdict, scoped, self._count, exploration.explore, deadline, exploration.tell, fixed=self._instance.values
-        )
+        with limited_to(cpus=exploration.threads, memory=exploration.max_memory):
+            return with_draws(
+                verdict,
+                scoped,
+                self._count,
+                exploration.explore,
+                deadline,
+                exploration.tell,
+                fixed=self._instance.values,
+            )

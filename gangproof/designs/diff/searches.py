@@ -12,6 +12,7 @@ from gangproof.designs.selection import restricted_difference
 from gangproof.designs.specs import Condition
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UsageError
+from gangproof.runtime.parallel import limited_to
 from model.difference import Change, Difference, PropertyChange, difference
 from model.difference.comparing import is_size, why_to_end
 from model.difference.observing import RefinementMapping
@@ -217,7 +218,8 @@ class _Draws(DiffSearch):
         found = replace(difference_in_scopes(self._by_scope, **options.limits), draws=Draws(self._count))
         if not found.new.what_to_run:
             drawing = ChangeDrawing(self._sides, self._instance, found, self._compare, options.names, self._count)
-            found = drawing.run(budget)
+            with limited_to(memory=options.max_memory):
+                found = drawing.run(budget)
         return options.selected(replace(found, new=replace(found.new, assumption=self._instance.assumption)))
 
 

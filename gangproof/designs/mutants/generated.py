@@ -1,32 +1,22 @@
 """Measures the properties of a spec with generated mutants, in this process or in several."""
 
-import functools
-import os
 import time
-import uuid
 from collections.abc import Callable, Iterator
-from concurrent.futures import BrokenExecutor
-from dataclasses import dataclass, field
-from pathlib import Path
-from typing import Final
+from dataclasses import dataclass
 
 from gangproof.designs.mutants.generated_answer import report_blocks
 from gangproof.designs.mutants.generated_json import generated_mutants_answer
 from gangproof.designs.mutants.generated_record import MutationRecord
 from gangproof.designs.scopes import in_scopes
-from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
+from gangproof.designs.specs import Spec, current_machine, machine, takes_parameters
 from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block
-from gangproof.runtime.errors import UsageError
+from gangproof.runtime.parallel import ParallelMap, limited_to
 from model.language import Machine
 from model.mutants.judging import Jury
 from model.mutants.result import JudgedMutant
 from model.results.verdict import Outcome
 from specs._support.subjects import subject_of
-from specs._support.trials import end_with
-
-_SECONDS_ALONE: Final = 2.0
-"""A worker takes about this long to start, so a small spec is finished without any."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,15 +52,12 @@ def try_generated_mutants(
     built = current_machine(spec, **parameters)
     machines = _machines(spec, scopes)
     jury = Jury(machines, deadline, workers)
-    # Only a spec with a name can be loaded by other processes.
-    task = None
-    if isinstance(spec, Instance) and isinstance(spec.spec, str):
-        task = _Task(tuple(spec.arguments), scopes, Path.cwd(), deadline)
     judged: list[JudgedMutant] = []
-    for mutant in _judged(jury, task, deadline, workers or os.cpu_count() or 1):
-        judged.append(mutant)
-        if progress is not None:
-            progress(len(judged), len(jury.mutations))
+    with limited_to(cpus=workers), ParallelMap(jury.judge, range(len(jury.mutations))) as mutants:
+        for _, mutant in mutants:
+            judged.append(mutant)
+            if progress is not None:
+                progress(len(judged), len(jury.mutations))
     can_catch = {name for judge in jury.judges for name in judge.catchers}
     have_caught = {name for mutant in judged for name in mutant.caught_by}
     verdicts = [judge.verdict for judge in jury.judges]
@@ -92,52 +79,3 @@ def try_generated_mutants(
 
 def _machines(spec: Spec, scopes: bool) -> dict[str, Machine]:
     return {scope.name: instance.machine for scope, instance in in_scopes(spec)} if scopes else {"": machine(spec)}
-
-
-def _judged(jury: Jury, task: _Task | None, deadline: float | None, workers: int) -> Iterator[JudgedMutant]:
-    started = time.monotonic()
-    for number in range(len(jury.mutations)):
-        is_late = deadline is not None and time.time() > deadline - _SECONDS_ALONE
-        if task is not None and workers > 1 and not is_late and time.monotonic() - started > _SECONDS_ALONE:
-            yield from _judged_by_workers(jury, task, number, workers)
-            return
-        yield jury.judge(number)
-
-
-@dataclass(frozen=True, slots=True)
-class _Task:
-    """What a worker needs to generate the same mutants. Workers outlive a call, so each task is distinct."""
-
-    arguments: tuple[str, ...]
-    scopes: bool
-    folder: Path
-    deadline: float | None
-    token: uuid.UUID = field(default_factory=uuid.uuid4)
-
-
-def _judged_by_workers(jury: Jury, task: _Task, first: int, workers: int) -> Iterator[JudgedMutant]:
-    from joblib import Parallel, delayed, parallel_config
-
-    calls = (
-        delayed(_judge_in_worker)(task, number, jury.mutations[number].name)
-        for number in range(first, len(jury.mutations))
-    )
-    try:
-        with parallel_config("loky", n_jobs=workers, initializer=end_with, initargs=(os.getpid(),)):
-            yield from Parallel(return_as="generator")(calls)
-    except BrokenExecutor:
-        raise UsageError("a worker died, perhaps for lack of memory; try smaller sizes or fewer workers") from None
-
-
-def _judge_in_worker(task: _Task, number: int, name: str) -> JudgedMutant:
-    jury = _jury_of(task)
-    if number >= len(jury.mutations) or jury.mutations[number].name != name:
-        raise UsageError(f"{task.arguments[0]} has changed while its mutants were checked")
-    return jury.judge(number)
-
-
-@functools.lru_cache(maxsize=1)
-def _jury_of(task: _Task) -> Jury:
-    os.chdir(task.folder)
-    spec, *assignments = task.arguments
-    return Jury(_machines(Instance.parse(spec, assignments), task.scopes), task.deadline, threads=1)

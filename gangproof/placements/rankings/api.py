@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import random
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from fractions import Fraction
 from pathlib import Path
 
@@ -23,6 +22,7 @@ from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.placements.rankings.lineup import line_up
 from gangproof.placements.rankings.record import Ending, RankedPolicy, SampleLoss
 from gangproof.placements.rankings.result import Ranking, with_ranks
+from gangproof.placements.rankings.rounds import played_rounds
 from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopped
 from gangproof.placements.rankings.scoring import Disqualified, Scorer
 from gangproof.placements.rankings.worst_inputs import search_worst, worst_files, write_worst
@@ -155,17 +155,10 @@ def _play(
     """Return the losses by sample and policy. A sample counts only once all policies have had it."""
     rounds = []
     try:
-        for number in range(samples):
-            sample = sampler.draw(random.Random(f"{seed}/{number}"))
-            losses = {}
-            for label, scorer in scorers.items():
-                if not scorer.failure:
-                    with suppress(Disqualified):
-                        losses[label] = scorer.score(sample, tie_seed=f"{seed}/{number}/ties", is_random=True)
-            if not losses:
-                break
-            rounds.append(losses)
-            progress(len(rounds), samples, "workloads")
+        with closing(played_rounds(sampler, scorers, samples, seed)) as played:
+            for losses in played:
+                rounds.append(losses)
+                progress(len(rounds), samples, "workloads")
         for number, scorer in enumerate(scorers.values()):
             if keeps_worst and not scorer.failure:
                 progress(number, len(scorers), "worst cases")

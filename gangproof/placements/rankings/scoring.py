@@ -1,7 +1,7 @@
 """Runs one policy on samples, and keeps its worst."""
 
 from collections import Counter
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Final
 
@@ -14,7 +14,7 @@ from reference.cluster import Caveat, Cluster, Placement, ReasonCode
 from reference.dynamics import Cycle
 from reference.external.errors import PolicyError
 from reference.framework import PolicyRun, get_policy
-from reference.framework.registry import without_validation
+from reference.framework.registry import is_external, without_validation
 from reference.framework.ties import TIE_SEED, DrawnTies
 from reference.validate import validate
 from solver_placement.comparison.held_back import LIMITS, cause_of
@@ -24,6 +24,14 @@ _RULES: Final = frozenset({ReasonCode.FAIR_SHARE, ReasonCode.OVERCOMMIT, ReasonC
 
 class Disqualified(Exception):
     """The policy has crashed, or its placement is invalid."""
+
+
+@dataclass(frozen=True, slots=True)
+class ValidRun:
+    """A run that has not disqualified its policy."""
+
+    placement: Placement
+    caveats: tuple[Caveat, ...]
 
 
 class Scorer:
@@ -47,21 +55,40 @@ class Scorer:
         self.started = Counter[str]()
         self.held_back_example: str | None = None
 
-    def placement(self, sample: DrawnInput, tie_seed: str = "") -> Placement:
-        """Run the policy. Raises Disqualified and Stopped."""
+    def placement(self, sample: DrawnInput, tie_seed: str = "", known: ValidRun | None = None) -> Placement:
+        """Run the policy, unless its run is ``known``. Raises Disqualified and Stopped."""
         self.sampler.check_time()
+        run = known or self._valid_run(sample, tie_seed)
+        if isinstance(run, str):
+            raise self._disqualify(sample, run)
+        for caveat in run.caveats:
+            self.caveats.setdefault(caveat.subject, replace(caveat, gang=""))
+        return run.placement
+
+    def in_advance(self, sample: DrawnInput, tie_seed: str) -> ValidRun | None:
+        """In a worker process, return as much of the run as `score` reads. A user's policy is left to the parent."""
+        if self.failure or is_external(self.row.policy) or is_external(self._policy.name):
+            return None
+        run = self._valid_run(sample, tie_seed)
+        if isinstance(run, str):
+            return None
+        placement = run.placement
+        wanted = (name for name in placement.pending if self.sampler.sizes.get(sample.shape_of.get(name, "")))
+        pending = {name: placement.pending[name] for name in wanted}
+        return replace(run, placement=replace(placement, assignments=(), pending=pending))
+
+    def _valid_run(self, sample: DrawnInput, tie_seed: str) -> ValidRun | str:
+        """Return the run, or why it disqualifies the policy."""
         workload = self.sampler.workload(sample, self.row)
         try:
             run = self._run(workload, tie_seed)
         except PolicyError as error:
-            raise self._disqualify(sample, str(error)) from None
+            return str(error)
         for violation in validate(workload, run.placement):
-            raise self._disqualify(sample, str(violation))
+            return str(violation)
         for eviction in run.placement.evictions:
-            raise self._disqualify(sample, f"it evicts {eviction.victim}, although every gang fits beside that pod")
-        for caveat in run.caveats:
-            self.caveats.setdefault(caveat.subject, replace(caveat, gang=""))
-        return run.placement
+            return f"it evicts {eviction.victim}, although every gang fits beside that pod"
+        return ValidRun(run.placement, tuple(run.caveats))
 
     def _run(self, workload: Cluster, tie_seed: str) -> PolicyRun | Cycle:
         if not (tie_seed and self.draws_ties):
@@ -70,9 +97,11 @@ class Scorer:
         scheduler.choices = DrawnTies(tie_seed)
         return scheduler.cycle(workload)
 
-    def score(self, sample: DrawnInput, *, tie_seed: str = "", is_random: bool = False) -> SampleLoss:
+    def score(
+        self, sample: DrawnInput, *, tie_seed: str = "", is_random: bool = False, known: ValidRun | None = None
+    ) -> SampleLoss:
         """Return the loss on a sample that fits. Raises Disqualified and Stopped."""
-        placement = self.placement(sample, tie_seed)
+        placement = self.placement(sample, tie_seed, known)
         admitted = set(placement.admitted)
         sizes = {name: self.sampler.sizes[shape] for name, shape in sample.shape_of.items()}
         waiting = [name for name in sizes if name not in admitted]

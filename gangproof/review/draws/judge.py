@@ -4,7 +4,9 @@ The verdicts of a review cover every order of arrival, so a workload needs no ru
 such as the optimum and the outlooks, is left out: it costs about ten times as much.
 """
 
-from collections.abc import Collection, Mapping
+import contextlib
+import functools
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -14,11 +16,12 @@ from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.profiles.registry import default_policy
 from gangproof.analysis.verification import Question, Result, Verdict, Violation, verify
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import task_out_of_time, time_left
+from gangproof.analysis.verification.budget import shared_limit, task_out_of_time, time_left
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload, gang_name
 from gangproof.review.draws.manifests import Manifest, manifests_of
+from gangproof.runtime.parallel import ParallelMap
 from reference.cluster import Caveat, Cluster, GangStatus
 from reference.manifests import System
 from reference.parsing.roots import value_field
@@ -35,6 +38,15 @@ _LONG_SEARCH_WORK: Final = 20_000
 
 Three small gangs that preempt need about 1,000 states.
 """
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Summary:
+    """A `Judgement` without its evidence. It is all that a tally needs, and a worker process can send it."""
+
+    flaws: tuple[Flaw, ...] = ()
+    unknown: tuple[Question, ...] = ()
+    doubts: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,6 +71,16 @@ class Judgement:
         """What it shows, the worst first."""
         return [flaw for flaw in Flaw if (self.loops if flaw is Flaw.LOOP else self.violations(flaw))]
 
+    @property
+    def unknown(self) -> tuple[Question, ...]:
+        """The questions that are left open."""
+        return tuple(result.question for result in self.results.values() if result.verdict is Verdict.UNKNOWN)
+
+    @property
+    def summary(self) -> Summary:
+        """The same without the evidence."""
+        return Summary(flaws=tuple(self.flaws), unknown=self.unknown, doubts=tuple(self.doubts))
+
     def violations(self, flaw: Flaw) -> list[Violation]:
         """Return the violations that show this flaw."""
         question = flaw.question
@@ -76,6 +98,9 @@ class Judge:
 
     def __init__(self, source: Source, witnesses: Collection[Workload] = ()) -> None:
         self.source, self._witnesses = source, witnesses
+        self._searched_longer: set[Workload] = set()
+        self._summaries: dict[Workload, Summary] = {}
+        """Those that workers have sent. The evidence is computed again if somebody asks for it."""
         self.system = System(source.cluster.system)
         self._obstacles: dict[DrawnGang, str] = {}
         self._judgements: dict[Workload, Judgement] = {}
@@ -89,8 +114,7 @@ class Judge:
 
     def source_with(self, workload: Workload) -> Source:
         """Read the configuration again, together with the manifests of the workload."""
-        if not time_left():
-            raise task_out_of_time()
+        _check_time()
         source = self.source.changed((), more=map(value_field, self.manifests(workload)))
         cluster = replace(source.cluster, taken_at=None)  # the gangs are new, and have not waited since the snapshot
         return replace(source, cluster=cluster)
@@ -122,9 +146,49 @@ class Judge:
         """Return the verdicts and the eviction loops of a workload."""
         if workload in self._judgements:
             return self._judgements[workload]
-        if workload in self._witnesses:
+        if workload in self._witnesses or workload in self._searched_longer:
             return self.after_longer_search(workload)
         return self._judged(workload, _usual_states(workload))
+
+    def summary(self, workload: Workload) -> Summary:
+        """Return the summary of `judgement`."""
+        if workload in self._summaries and workload not in self._judgements:
+            return self._summaries[workload]
+        return self.judgement(workload).summary
+
+    @contextlib.contextmanager
+    def summaries(
+        self, workloads: Iterable[Workload], *, is_longer: bool = False
+    ) -> Iterator[Iterator[tuple[Workload, Summary]]]:
+        """Judge one workload after another, with a longer search if ``is_longer``. Workers may judge the next ones."""
+
+        def judged(workload: Workload) -> Summary:
+            return self.after_longer_search(workload).summary if is_longer else self.summary(workload)
+
+        def in_order(sent: Iterable[tuple[Workload, Summary | None]]) -> Iterator[tuple[Workload, Summary]]:
+            for workload, summary in sent:
+                if summary is None:
+                    yield workload, judged(workload)
+                    continue
+                self._summaries[workload] = summary
+                if is_longer:
+                    self._judgements.pop(workload, None)
+                    self._searched_longer.add(workload)
+                yield workload, summary
+
+        in_worker = functools.partial(self._in_advance, judged)
+        with ParallelMap(lambda _: None, workloads, in_worker=in_worker, check=_check_time) as sent:
+            yield in_order(sent)
+
+    def _in_advance(self, judged: Callable[[Workload], Summary], workload: Workload) -> Summary | None:
+        """Return None if the parent must judge the workload itself."""
+        if workload in self._witnesses:  # it will need the evidence
+            return None
+        total = shared_limit().total
+        timeout = total and total.timeout
+        summary = judged(workload)
+        has_timed_out = not time_left() or timeout != (total and total.timeout)  # the answer must say so
+        return None if has_timed_out else summary
 
     def after_longer_search(self, workload: Workload) -> Judgement:
         """Judge a workload with more states. That judgement takes the place of an earlier one."""
@@ -154,6 +218,11 @@ class Judge:
         if found.timed_out and not any(result.verdict is Verdict.VIOLATED for result in found.results):
             raise task_out_of_time()
         return {result.question: result for result in found.results}
+
+
+def _check_time() -> None:
+    if not time_left():
+        raise task_out_of_time()
 
 
 def _usual_states(workload: Workload) -> int:

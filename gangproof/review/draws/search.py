@@ -9,12 +9,12 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof.analysis.doubt_kinds import kind_of
-from gangproof.analysis.verification import Question, Verdict
+from gangproof.analysis.verification import Question
 from gangproof.analysis.verification.budget import time_left, time_share
 from gangproof.review.draws.drawing import Drawer
 from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload
-from gangproof.review.draws.judge import Judge, Judgement
+from gangproof.review.draws.judge import Judge, Summary
 from gangproof.review.draws.pools import Pool
 from gangproof.runtime.deadline import OutOfTime
 
@@ -63,17 +63,16 @@ class Tally:
         questions = [flaw.question] if flaw.question else list(Question)  # any search may meet a loop
         return self.undecided.union(*(self.unknown[question] for question in questions))
 
-    def add(self, workload: Workload, judgement: Judgement) -> None:
+    def add(self, workload: Workload, summary: Summary) -> None:
         """Count one workload."""
         self.tried.append(workload)
-        for flaw in judgement.flaws:
+        for flaw in summary.flaws:
             self.witnesses.setdefault(flaw, workload)
-        for result in judgement.results.values():
-            if result.verdict is Verdict.UNKNOWN:
-                self.unknown[result.question].append(workload)
-        if not judgement.flaws and judgement.doubts:
+        for question in summary.unknown:
+            self.unknown[question].append(workload)
+        if not summary.flaws and summary.doubts:
             self.undecided.add(workload)
-            reason = judgement.doubts[0]
+            reason = summary.doubts[0]
             self.reasons.setdefault(kind_of(reason), []).append(str(reason))
 
 
@@ -83,16 +82,17 @@ def try_workloads(
     """Judge ``count`` workloads, or fewer once one has a flaw of ``stop_at``. By default, look for the worst flaw."""
     tally, time_to_keep = Tally(), 0.0
     try:
-        for workload in itertools.islice(drawer.workloads(first), count):
-            tally.add(workload, judge.judgement(workload))
-            if any(flaw in (stop_at or _SERIOUS) for flaw in tally.witnesses):
-                break
-            if tally.witnesses and not stop_at:
-                time_to_keep = time_to_keep or time_left() * _TIME_TO_KEEP
-                first_found = min(map(tally.tried.index, tally.witnesses.values()))
-                enough = max(first_found + _DRAWS_AFTER_MILD_FLAW, drawer.basic_count)
-                if len(tally.tried) > enough or time_left() < time_to_keep:
+        with judge.summaries(itertools.islice(drawer.workloads(first), count)) as judged:
+            for workload, summary in judged:
+                tally.add(workload, summary)
+                if any(flaw in (stop_at or _SERIOUS) for flaw in tally.witnesses):
                     break
+                if tally.witnesses and not stop_at:
+                    time_to_keep = time_to_keep or time_left() * _TIME_TO_KEEP
+                    first_found = min(map(tally.tried.index, tally.witnesses.values()))
+                    enough = max(first_found + _DRAWS_AFTER_MILD_FLAW, drawer.basic_count)
+                    if len(tally.tried) > enough or time_left() < time_to_keep:
+                        break
     except OutOfTime:
         tally.timed_out = True
     tally.untested = [pool for pool in drawer.distinct_pools if not tally.has_tested(pool)]
@@ -104,16 +104,16 @@ def with_longer_searches(judge: Judge, tally: Tally) -> Tally:
     if tally.witnesses or not tally.is_complete:
         return tally
     undecided = [workload for workload in tally.tried if workload in tally.undecided]
+    undecided.sort(key=lambda gangs: sum(gang.count for gang in gangs))
     failures = 0
-    with time_share(1 / 2), contextlib.suppress(OutOfTime):
-        for workload in sorted(undecided, key=lambda gangs: sum(gang.count for gang in gangs)):
-            judgement = judge.after_longer_search(workload)
-            failures += bool(judgement.doubts)
-            if judgement.flaws or failures == _MAX_FAILED_SEARCHES:
+    with time_share(1 / 2), contextlib.suppress(OutOfTime), judge.summaries(undecided, is_longer=True) as judged:
+        for _, summary in judged:
+            failures += bool(summary.doubts)
+            if summary.flaws or failures == _MAX_FAILED_SEARCHES:
                 break
     again = Tally()
     for workload in tally.tried:
-        again.add(workload, judge.judgement(workload))
+        again.add(workload, judge.summary(workload))
     return again
 
 
@@ -169,7 +169,7 @@ class Shrinker:
 
     def _accepts(self, workload: Workload) -> bool:
         """Keep the workload if it has the flaw too."""
-        if not (self._drawer.is_fair(workload) and self._flaw in self._judge.judgement(workload).flaws):
+        if not (self._drawer.is_fair(workload) and self._flaw in self._judge.summary(workload).flaws):
             return False
         self._best = workload
         return True

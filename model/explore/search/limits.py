@@ -6,6 +6,7 @@ from typing import Final
 
 from gangproof.runtime.deadline import StopReason
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.parallel import is_worker
 from model.lowering.lower import EventKind
 
 FIRST_VIOLATION: Final = Diagnostic(StopReason.FOUND, "stopped at the first violation")
@@ -41,9 +42,9 @@ class Limits:
 
 
 def workers(threads: int | None) -> int:
-    """The number of threads to use: ``threads``, or one per available processor."""
-    if threads is None:
-        return os.process_cpu_count() or 1
-    if threads < 1:
+    """The number of threads to use: ``threads``, or one per available processor. A worker process has one."""
+    if threads is not None and threads < 1:
         raise ValueError(f"threads must be at least 1, got {threads}")
-    return threads
+    if is_worker():
+        return 1
+    return threads or os.process_cpu_count() or 1

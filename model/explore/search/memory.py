@@ -4,12 +4,10 @@ An array is an anonymous mapping. Untouched pages cost no memory, so it can rese
 arrays ask for huge pages, because TLB misses dominate random access to a large table.
 """
 
-import contextlib
 import ctypes
 import functools
 import mmap
 import os
-import re
 import sys
 from pathlib import Path
 from typing import Any
@@ -17,6 +15,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof.runtime.capacity import free_memory
 from gangproof.runtime.errors import explain_platform
 
 with explain_platform("the model checker"):
@@ -32,8 +31,6 @@ _SHARE = 0.8
 _HEADROOM = 96 << 20
 # Linux: do not reserve swap for pages that may never be written.
 _NO_RESERVE = mmap.MAP_NORESERVE if hasattr(mmap, "MADV_HUGEPAGE") else 0
-_CGROUP_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
-_CGROUP_USED = ("/sys/fs/cgroup/memory.current", "/sys/fs/cgroup/memory/memory.usage_in_bytes")
 
 
 class Array:
@@ -192,38 +189,9 @@ def reserve(beyond: bool = False) -> int:
     return os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE * (_BEYOND if beyond else 1)
 
 
-def _free_memory() -> int:
-    """Importing psutil takes longer than most searches, so Linux is asked directly."""
-    with contextlib.suppress(OSError):
-        if found := re.search(r"MemAvailable: +(\d+) kB", Path("/proc/meminfo").read_text()):
-            return int(found[1]) << 10
-    import psutil
-
-    return int(psutil.virtual_memory().available)
-
-
 def available_memory() -> int:
     """Bytes available to this process: the least of free memory, the cgroup limit and the ulimit."""
-    free = _free_memory()
-    for limit, used in zip(_CGROUP_LIMITS, _CGROUP_USED, strict=True):
-        try:
-            most, now = Path(limit).read_text().strip(), Path(used).read_text().strip()
-        except OSError:
-            continue
-        if most.isdigit() and now.isdigit():
-            free = min(free, max(0, int(most) - max(0, int(now) - _page_cache(Path(used).parent))))
-    return min(free, _below_ulimit())
-
-
-def _page_cache(cgroup: Path) -> int:
-    """Bytes of cached files, which count as used although the kernel frees them on demand. tmpfs is not among them."""
-    try:
-        text = (cgroup / "memory.stat").read_text()
-    except OSError:
-        return 0
-    counters = {name: int(value) for name, value in re.findall(r"^(\w+) (\d+)$", text, re.MULTILINE)}
-    # In cgroup v1, only the totals include the groups below this one.
-    return sum(counters.get(f"total_{name}", counters.get(name, 0)) for name in ("active_file", "inactive_file"))
+    return min(free_memory(), _below_ulimit())
 
 
 def addresses_are_free() -> bool:

@@ -24,6 +24,8 @@ class Batch:
     varied: Collection[str] = ()
     """The parameters that differ from the given ones in some set."""
     suspects: Sequence[Suspect] = ()
+    unchanged: Sequence[Suspect] = ()
+    """The violations that are no worse than in the old spec. They matter only if an answer would call them healed."""
     hidden_deadlock: Point | None = None
     """A set in which steps that go on for ever may hide a deadlock."""
     is_compared: bool = False

@@ -115,7 +115,7 @@ class Finder:
     def visit(self, machine: Machine, point: Point, left: Collection[str], max_states: int) -> Iterator[ViolatingSet]:
         """Yield the result of a breadth-first search for the properties ``left``, and then that of any walks."""
         changes = self.changes(point)
-        self.budget.tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
+        self.tell(point)
         reduced = machine.without_slips()
         reduced.properties = [claim for claim in machine.properties if claim.name in left or claim.is_generated]
         cost = SearchCost(reduced)
@@ -142,6 +142,11 @@ class Finder:
             self.budget.spent += cost.of(walks * steps, 0)
             search = replace(found.search, walks=walks, steps=steps)
             yield replace(found, search=search, violations=traced_violations(walked.properties))
+
+    def tell(self, point: Point) -> None:
+        """Report that the search has come to ``point``."""
+        changes = self.changes(point)
+        self.budget.tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
 
     def changes(self, point: Point) -> dict[str, int | tuple[int, ...]]:
         """The parameters of ``point`` that differ from the given ones."""

@@ -6,8 +6,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from model.parameters.draws.batches import Batch
-from model.parameters.draws.counterexamples import ViolatingSet
-from model.parameters.points import sizes_of
+from model.results.claimed import SearchElsewhere
 
 _SETS_TO_REACH: Final = 5
 """A size counts once so many sets have it, or a greater one. A single set of 16 gangs says little about 16 gangs."""
@@ -27,14 +26,14 @@ class Coverage:
         self.varied: Final[set[str]] = set()
         """The parameters that have another value than the given one at some set."""
 
-    def add_built(self, found: ViolatingSet) -> None:
-        """Count the search of one set."""
-        if not found.search.states:
+    def add_built(self, search: SearchElsewhere, sizes: Mapping[str, int]) -> None:
+        """Count the search of one set, whose sorts have these ``sizes``."""
+        if not search.states:
             return
         self.built += 1
-        self.varied.update(found.search.parameters)
-        if found.search.is_complete:
-            self._add_sizes(sizes_of(found.machine), 1)
+        self.varied.update(search.parameters)
+        if search.is_complete:
+            self._add_sizes(sizes, 1)
         else:
             self.cut_short += 1
 

@@ -13,6 +13,8 @@ For a change, the old spec is searched at the same sets, and the two searches ar
 
 A parameter that changes a table may also change a body, which a `BatchSearch` does not notice. So it can miss a fault,
 and what it finds is only a suspect.
+
+A worker process may compute the batches ahead of time, so they must not depend on what the draws have found.
 """
 
 import functools
@@ -162,34 +164,37 @@ class _NearbyBatches:
             explored = self._explored(batch_search, sets)
 
         violations = traced_violations(explored.verdict.properties)
-        suspects = self._regressions(centre, machine, sets, explored) if violations else None
-        is_compared = suspects is not None
-        if suspects is None:
-            found = [Suspect(own.name, sets[point_of(own.trace)].point) for own in violations if own.trace is not None]
-            suspects = [self._nearer_to_given(suspect, centre, batch_search, in_tables) for suspect in found]
+        found = [Suspect(own.name, sets[point_of(own.trace)].point) for own in violations if own.trace is not None]
+        worse = self._regressions(centre, machine, sets, explored) if violations else None
+        if worse is None:
+            batch = Batch(suspects=[self._nearer_to_given(each, centre, batch_search, in_tables) for each in found])
+        else:
+            names = {suspect.name for suspect in worse}
+            batch = Batch(
+                suspects=worse, unchanged=[each for each in found if each.name not in names], is_compared=True
+            )
         if not explored.verdict.coverage.complete:
-            return Batch(suspects=suspects, is_compared=is_compared)
+            return batch
         try:
             is_sought = self._search.finder.seeks_hidden_deadlocks
             hiding = batch_search.hiding_a_deadlock(explored, self._names) if is_sought else None
         except OutOfBudget:  # one check is missing, so these sets do not count as covered
-            return Batch(suspects=suspects, is_compared=is_compared)
+            return batch
 
         self._covered.update(key_of(point) for point, _ in sets)
         varied = {name for point, _ in sets for name in self._search.finder.changes(point)}
-        return Batch(
+        return replace(
+            batch,
             count=len(sets),
             sizes=sizes_of(machine),
             varied=varied,
-            suspects=suspects,
             hidden_deadlock=None if hiding is None else sets[hiding].point,
-            is_compared=is_compared,
         )
 
     def _regressions(
         self, centre: _Centre, machine: Machine, sets: Sequence[_Neighbour], explored: Exploration
     ) -> list[Suspect] | None:
-        """The sets at which the new spec does worse, or has not healed. None if the specs cannot be compared."""
+        """The sets at which the new spec does worse. None if the specs cannot be compared."""
         baseline = self._search.baseline
         old = baseline.machine_at(centre.point, machine) if baseline else None
         if baseline is None or old is None:
@@ -204,9 +209,6 @@ class _NearbyBatches:
         steps = explored.verdict.coverage.transitions
         self._search.budget.spend(old_search.cost.to_search(0, _COST_TO_COMPARE * steps))
         runs = dict(baseline.regressions(before, explored))
-        for violation in traced_violations(explored.verdict.properties):
-            if violation.trace is not None and baseline.is_taken_as_healed(violation.name):
-                runs.setdefault(violation.name, violation.trace)
         return [Suspect(name, sets[point_of(run)].point) for name, run in runs.items()]
 
     def _nearer_to_given(

@@ -2,6 +2,7 @@
 
 import pytest
 
+from gangproof.runtime import capacity
 from model.explore.search import memory
 
 
@@ -19,6 +20,6 @@ def test_the_page_cache_is_available(stat, available, tmp_path, monkeypatch):
     (tmp_path / "current").write_text("990\n")
     if stat is not None:
         (tmp_path / "memory.stat").write_text(stat)
-    monkeypatch.setattr(memory, "_CGROUP_LIMITS", (tmp_path / "max",))
-    monkeypatch.setattr(memory, "_CGROUP_USED", (tmp_path / "current",))
+    monkeypatch.setattr(capacity, "_CGROUP_LIMITS", (tmp_path / "max",))
+    monkeypatch.setattr(capacity, "_CGROUP_USED", (tmp_path / "current",))
     assert memory.available_memory() == available

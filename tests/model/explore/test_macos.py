@@ -11,6 +11,7 @@ import numpy as np
 import psutil
 import pytest
 
+from gangproof.runtime import capacity
 from model.explore import Exploration
 from model.explore.codegen import jit, translate
 from model.explore.kernels import rounds
@@ -29,7 +30,8 @@ class MapWithoutMremap(mmap.mmap):
 @pytest.fixture
 def macos(monkeypatch, tmp_path):
     """No /proc, /sys, mremap, huge pages or processor affinity."""
-    monkeypatch.setattr(memory, "Path", lambda path: tmp_path / "absent" / Path(path).name)
+    for module in (memory, capacity):
+        monkeypatch.setattr(module, "Path", lambda path: tmp_path / "absent" / Path(path).name)
     monkeypatch.setattr(memory, "_addresses_count", memory._addresses_count.__wrapped__)
     monkeypatch.setattr(mmap, "mmap", MapWithoutMremap)
     monkeypatch.delattr(mmap, "MADV_HUGEPAGE", raising=False)

@@ -171,7 +171,7 @@ def test_the_command_names_the_line_of_each_survivor(tmp_path, capsys):
 
 
 def test_workers_give_the_same_fates(tmp_path, monkeypatch):
-    monkeypatch.setattr("gangproof.designs.mutants.generated._SECONDS_ALONE", 0)
+    monkeypatch.setattr("gangproof.runtime.parallel._SECONDS_ALONE", 0)
     alone, shared = (gangproof.mutants(saved(tmp_path, POOL), generated=True, workers=n, jobs=3) for n in (1, 2))
     assert alone.mutants == shared.mutants
 

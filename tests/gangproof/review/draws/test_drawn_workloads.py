@@ -2,17 +2,16 @@
 
 import itertools
 import subprocess
-from types import SimpleNamespace
 
 import pytest
 
 import gangproof
 from gangproof.analysis.editing.source import Source
-from gangproof.analysis.verification import Question, Verdict
+from gangproof.analysis.verification import Question
 from gangproof.cli import run
 from gangproof.review.draws.drawing import Drawer
 from gangproof.review.draws.flaws import Flaw
-from gangproof.review.draws.judge import Judge
+from gangproof.review.draws.judge import Judge, Summary
 from gangproof.review.draws.results import DrawsOutcome
 from gangproof.review.draws.search import Tally
 from tests.helpers.gangproof import configurations as made
@@ -114,12 +113,8 @@ def test_undecided_draws_are_no_evidence_for_a_setting(tmp_path):
 
 
 def test_a_milder_flaw_does_not_decide_whether_a_workload_deadlocks():
-    results = {
-        Question.DEADLOCK: SimpleNamespace(question=Question.DEADLOCK, verdict=Verdict.UNKNOWN),
-        Question.BELOW_MINIMUM: SimpleNamespace(question=Question.BELOW_MINIMUM, verdict=Verdict.VIOLATED),
-    }
     tally = Tally()
-    tally.add((), SimpleNamespace(results=results, flaws=[Flaw.BELOW_MINIMUM]))
+    tally.add((), Summary(flaws=(Flaw.BELOW_MINIMUM,), unknown=(Question.DEADLOCK,)))
     assert (tally.undecided_about(Flaw.DEADLOCK), tally.undecided_about(Flaw.QUOTA)) == ({()}, set())
 
 
