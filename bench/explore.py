@@ -10,7 +10,6 @@ import os
 import platform
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -20,6 +19,8 @@ from pathlib import Path
 
 from explore_peers.promela import promela
 from explore_peers.tla import tla
+
+from bench.usage import usage_of
 
 ROOT = Path(__file__).resolve().parent.parent
 PEERS = ROOT / "bench" / "explore_peers"
@@ -91,16 +92,12 @@ def execute(command: Sequence[object], folder: Path, statuses: Sequence[int] = (
     variables = {**os.environ, **{name: str(value) for name, value in environment.items()}}
     variables.pop("PYTHONDONTWRITEBYTECODE", None)
     with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
-        started = time.perf_counter()
-        process = subprocess.Popen([*map(str, command)], cwd=folder, env=variables, stdout=output, stderr=errors)
-        _, status, usage = os.wait4(process.pid, 0)
-        wall = time.perf_counter() - started
-        process.returncode = os.waitstatus_to_exitcode(status)
+        usage = usage_of(command, cwd=folder, env=variables, stdout=output, stderr=errors)
         output.seek(0)
         errors.seek(0)
-        if process.returncode not in statuses:
+        if usage.status not in statuses:
             raise SystemExit(f"{' '.join(map(str, command))} failed:\n{output.read()}{errors.read()}")
-        return Run(output.read(), wall, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
+        return Run(output.read(), usage.wall_seconds, usage.cpu_seconds, usage.peak_bytes / 2**20)
 
 
 def gangproof(tree: Path, cache: Path, *arguments: object) -> Run:

@@ -21,6 +21,8 @@ from typing import Any
 
 import yaml
 
+from bench.usage import usage_of
+
 JSON_LOAD = "import json, sys; json.load(open(sys.argv[1]))"
 TO_NATIVE = "import json, sys, reference.manifests as m; print(json.dumps(m.to_native(m.load(sys.argv[1]).cluster)))"
 COMPARED_WITH = {"JSON": "json.load", "YAML": "JSON"}
@@ -92,12 +94,11 @@ def generate(nodes: int, directory: Path) -> tuple[Path, Path]:
 def run(arguments: list[str | Path]) -> tuple[float, float]:
     """Run Python, and return its CPU seconds and its peak memory in MB."""
     with tempfile.TemporaryFile("w+") as errors:
-        process = subprocess.Popen([sys.executable, *arguments], stdout=subprocess.DEVNULL, stderr=errors)
-        _, process.returncode, usage = os.wait4(process.pid, 0)
-        if process.returncode:
+        usage = usage_of([sys.executable, *arguments], stdout=subprocess.DEVNULL, stderr=errors)
+        if usage.status:
             errors.seek(0)
             sys.exit(f"{arguments} failed:\n{errors.read()}")
-    return usage.ru_utime + usage.ru_stime, usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024) / 1e6
+    return usage.cpu_seconds, usage.peak_bytes / 1e6
 
 
 def measure(as_json: Path, as_yaml: Path, native: Path, runs: int, first: dict[str, float]) -> dict[str, float]:

@@ -9,13 +9,11 @@ process that makes the call, and shows the result as a notebook does). Times are
 """
 
 import argparse
-import ctypes
 import fnmatch
 import os
 import resource
 import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator, Sequence
@@ -24,9 +22,9 @@ from pathlib import Path
 
 from bench.breadth.inputs import write_inputs
 from bench.breadth.rows import LARGE, USUAL, commands
+from bench.usage import usage_of
 
 MAX_CPU_SECONDS = 60
-PR_SET_CHILD_SUBREAPER = 36
 WORK = {"usual": USUAL, "large": LARGE}
 ANSWERS = (0, 1, 3, 4)
 
@@ -47,18 +45,6 @@ def _limit_cpu_time() -> None:
     resource.setrlimit(resource.RLIMIT_CPU, (MAX_CPU_SECONDS, MAX_CPU_SECONDS))
 
 
-def _wait_for_all(child: int) -> tuple[int, list[resource.struct_rusage]]:
-    """Return the exit status of a child, and the usage of each process, including workers that outlive it."""
-    statuses, usages = {}, []
-    while True:
-        try:
-            pid, status, usage = os.wait4(-1, 0)
-        except ChildProcessError:
-            return os.waitstatus_to_exitcode(statuses[child]), usages
-        statuses[pid] = status
-        usages.append(usage)
-
-
 def measure(installation: Path, command: Sequence[str], folder: Path) -> Run:
     """Run a program of an installation in the folder of the inputs, whose stand-in for kubectl comes first."""
     shutil.rmtree(folder / "out", ignore_errors=True)
@@ -66,7 +52,7 @@ def measure(installation: Path, command: Sequence[str], folder: Path) -> Run:
     environment = os.environ | {"PATH": f"{folder}{os.pathsep}{os.environ['PATH']}"}
     environment.pop("PYTHONDONTWRITEBYTECODE", None)  # an installed package is compiled
     with (folder / "stdout").open("w") as stdout, (folder / "stderr").open("w") as stderr:
-        child = subprocess.Popen(
+        usage = usage_of(
             [installation / "bin" / command[0], *command[1:]],
             cwd=folder,
             env=environment,
@@ -74,17 +60,16 @@ def measure(installation: Path, command: Sequence[str], folder: Path) -> Run:
             stderr=stderr,
             preexec_fn=_limit_cpu_time,
         )
-    child.returncode, usages = _wait_for_all(child.pid)
-    seconds = sum(usage.ru_utime + usage.ru_stime for usage in usages)
+    seconds = usage.cpu_seconds
     errors = (folder / "stderr").read_text()
-    if child.returncode in ANSWERS and "Traceback" not in errors:
-        mark = "?" if child.returncode == 3 else ""
+    if usage.status in ANSWERS and "Traceback" not in errors:
+        mark = "?" if usage.status == 3 else ""
     elif seconds > 0.9 * MAX_CPU_SECONDS:
         mark = ">"
     else:
         mark = "!"
         print(f"{installation}: {shlex.join(command)}\n{errors[-400:]}", file=sys.stderr)
-    return Run(seconds, max(usage.ru_maxrss for usage in usages) // 1024, mark)
+    return Run(seconds, usage.peak_bytes >> 20, mark)
 
 
 def cells(installations: Sequence[Path], command: Sequence[str], folder: Path, repeat: int) -> Iterator[str]:
@@ -139,7 +124,6 @@ def main() -> None:
                 if command := commands(WORK[size]).get(name):
                     print(f"{name}, {size}: {shlex.join(command)}")
         return
-    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     with tempfile.TemporaryDirectory() as scratch:
         print_table(options, names, options.inputs or Path(scratch))
 
