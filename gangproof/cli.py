@@ -109,7 +109,7 @@ def run(arguments: list[str] | None = None) -> int:
         click.echo("interrupted", err=True)
         return INTERRUPTED
     except MemoryError:
-        print_message("error: out of memory, so the answer is unknown; allow more, or use a smaller input")
+        print_message("error: gangproof ran out of memory before it had an answer. Allow more, or use a smaller input.")
         return UNKNOWN
     except UserError as error:
         return _report_user_error(error)
@@ -132,7 +132,10 @@ def _report_user_error(error: UserError) -> int:
 def _report_unexpected(error: Exception) -> int:
     """Report one of Python's own exceptions. Two have a cause that the user can mend, and any other is our bug."""
     if isinstance(error, RecursionError) and _is_from_a_spec(error):
-        print_message("error: the spec nests expressions too deeply; combine values with sum_, all_ or any_")
+        print_message(
+            "error: an expression in the spec is nested too deeply. "
+            "If a loop builds it one term at a time, use sum, all or any instead."
+        )
         return BAD_INPUT
     # An error without a file's name is about a stream that was open already.
     if isinstance(error, OSError) and error.filename is None and error.errno in _OUTPUT_IS_FULL:

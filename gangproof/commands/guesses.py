@@ -1,6 +1,6 @@
 """Answers a wrong guess at a command or an option with what we call it.
 
-click notices a misspelling, but not another word for the same thing. For example, ``--timeout`` gets the advice "write
+click notices a misspelling, but not another word for the same thing. For example, ``--timeout`` gets the advice "Use
 --time-limit SECONDS", if the command has that option.
 """
 
@@ -32,8 +32,8 @@ def no_such_command(name: str) -> str:
 
     synonym = _COMMAND_SYNONYMS.get(name)
     meant = [synonym] if synonym else get_close_matches(name, COMMANDS, 1, 0.7)
-    hint = f" (did you mean {meant[0]}?)" if meant else ""
-    return f"No such command {name!r}{hint}"
+    hint = f" Did you mean {meant[0]}?" if meant else ""
+    return f"gangproof has no command {name!r}.{hint}"
 
 
 def in_one_line(error: click.ClickException) -> str:
@@ -41,9 +41,9 @@ def in_one_line(error: click.ClickException) -> str:
     message = " ".join(error.format_message().split())
     if isinstance(error, click.NoSuchOption):
         advice = _instead_of_option(error)
-        message = f"No such option {error.option_name!r}; {advice}" if advice else message
+        message = f"This command has no option {error.option_name}. {advice}" if advice else message
     where = error.ctx.command_path if isinstance(error, click.UsageError) and error.ctx is not None else None
-    return message if where is None else f"{message.rstrip('.')}; see {where} --help"
+    return message if where is None else f"{message.removesuffix('.')} (see {where} --help)"
 
 
 def _instead_of_option(error: click.NoSuchOption) -> str:
@@ -51,9 +51,9 @@ def _instead_of_option(error: click.NoSuchOption) -> str:
     known = {word for parameter in error.ctx.command.params for word in parameter.opts} if error.ctx else set()
     meant = [spelling for spelling in _SYNONYMS.get(error.option_name, ()) if spelling.split()[0] in known]
     if meant:
-        return f"write {' or '.join(meant)}"
+        return f"Use {' or '.join(meant)}"
     if error.option_name in ("-f", "--file", "--filename") and "paths" in known:
-        return "give the files without an option"
+        return "Give the files without an option"
     if known & {"spec", "words"} and error.option_name.startswith("--") and not error.possibilities:
-        return f"for a parameter of the spec, write {error.option_name[2:].replace('-', '_')}=VALUE"
+        return f"To set a parameter of the spec, write {error.option_name[2:].replace('-', '_')}=VALUE"
     return ""

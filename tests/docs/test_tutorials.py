@@ -107,7 +107,9 @@ def test_the_cells_of_the_review_support_its_text(steps: dict[str, list[Command 
     second_flaw = "\nflawed = gangproof.check(proposal, only=['quota_never_exceeded'], **ranges)\n"
     cells = run_review(review_of(steps) + second_flaw, tmp_path)
     comment = (tmp_path / "comment.md").read_text(encoding="utf-8")
-    assert all(part in comment for part in ("deadlock_free", "| Step |", "is blocked by", "gangproof.check(proposal"))
+    assert all(
+        part in comment for part in ("deadlock_free", "| Step |", "cannot happen, because", "gangproof.check(proposal")
+    )
     change = cells["change"]
     assert (change.label, change.ranges.covered.searched) == ("HOLDS", 486)
     assert "quota_never_exceeded" in change.healed
