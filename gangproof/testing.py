@@ -77,7 +77,24 @@ __all__ = [
 
 
 def machine_of(spec: Spec, **parameters: Any) -> Machine:
-    """Build the machine of ``spec``. Raises UserError for a bad spec, and TypeError for a machine with parameters."""
+    """Build a spec for one configuration, and return its state machine.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A ``Machine``, with its ``name``, ``parameters``, ``actions`` and ``properties``.
+
+    Raises:
+        UserError: If the spec cannot be built.
+        TypeError: If ``spec`` is a machine already, and parameters are given.
+
+    Example:
+        >>> from gangproof.testing import machine_of
+        >>> machine_of("gang", apps=3).parameters["apps"]
+        3
+    """
     if isinstance(spec, Machine):
         if parameters:
             raise TypeError(f"{spec.name} is a machine already, and takes no parameters: {', '.join(parameters)}")
@@ -100,18 +117,32 @@ def assert_holds(
     time_limit: float | None = None,
     **parameters: Any,
 ) -> Checked | Proved:
-    """Assert that every property, or ``only`` these, holds in all reachable states, and return the verdict.
+    """Assert that the properties of a spec hold in every state that it can reach.
 
-    Undecided and vacuous properties fail. Without ``only``, so does an action that never fires. An invalid step, such
-    as a value out of range, always fails, because it hides the states behind it.
+    A violated property fails the test, with a shortest counterexample. So does a property that is undecided or that
+    was never put to the test, and without ``only`` an action that can never happen. A step with an error, such as a
+    value out of range, always fails, because it hides the states behind it.
 
-    With ``draws=N``, assert instead that `gangproof.check` passes with that option. If the spec has a parameter of that
-    name, it gets the number. A parameter may be a `Between`, and the same then holds for every set of values.
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        only: The properties that must hold. By default, all.
+        any_values: With True, assert that `gangproof.prove` proves the main properties, or those in ``only``, for
+            every size and value. With a list, the proof covers every value of only those parameters. If the proof has
+            to keep a number fixed, you get a warning, unless you pass its value. Without ``only``, a violation that
+            the prover finds in another property fails too, unless the spec marks it as a known violation.
+        symmetry: Count states as one if they differ only in the names of interchangeable elements, as in `check`.
+        time_limit: Fail if the answer takes more than this many seconds.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``. A number may be a `Between`, and every
+            combination of the values must then hold. ``draws=100`` also tries 100 random configurations, as in
+            `check`, unless the spec has a parameter of that name.
 
-    With ``any_values=True``, assert instead that `gangproof.prove` proves the main properties, or ``only`` these, for
-    every size and value, and return the proof. A list opens only the parameters that it names. A number that
-    cannot be opened gives a warning, unless you pass its value. Without ``only``, a violation that is found in another
-    property fails too, unless the spec marks it as known.
+    Returns:
+        The result of `check`, or with ``any_values`` that of `prove`.
+
+    Example:
+        >>> from gangproof.testing import assert_holds
+        >>> assert_holds("gang", quota=3).coverage.distinct_states
+        144
     """
     __tracebackhide__ = True
     if any_values:
@@ -162,7 +193,18 @@ def _has_parameter(spec: Spec, name: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class CaughtBy:
-    """A mutant of a spec, to be caught by the property that it names."""
+    """One test case for `assert_caught`, as `mutants_of` returns it. Its ``str`` suits the ID of a test.
+
+    Args:
+        spec: The name of the spec.
+        mutant: A copy of the spec with one deliberate mistake. It names the property that should catch it.
+
+    Example:
+        >>> from gangproof.testing import CaughtBy
+        >>> mutant = gangproof.list_mutants("reservation")["reservation", "no_quota"]
+        >>> str(CaughtBy("reservation", mutant))
+        'reservation-no_quota'
+    """
 
     spec: str
     mutant: Mutant
@@ -172,14 +214,36 @@ class CaughtBy:
 
 
 def mutants_of(spec: str, of: Iterable[Mutant] | None = None) -> list[CaughtBy]:
-    """Return the mutants of a bundled spec, the ``MUTANTS`` of a file, or those in ``of``, for ``parametrize``."""
+    """Return a test case for each mutant of a spec, for ``pytest.mark.parametrize``.
+
+    Args:
+        spec: The name of a bundled spec, or ``"FILE.py:FUNCTION"`` for a file that has a list ``MUTANTS``.
+        of: Mutants to use in place of the spec's own.
+
+    Returns:
+        A list of `CaughtBy`. Pass each to `assert_caught`.
+
+    Example:
+        >>> from gangproof.testing import mutants_of
+        >>> str(mutants_of("reservation")[0])
+        'reservation-starts_early'
+    """
     return [CaughtBy(spec, mutant) for mutant in (load_mutants(spec) if of is None else of)]
 
 
 def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
-    """Assert that the mutant's property holds without the fault, and is violated with it.
+    """Assert that a property catches a mutant: it holds without the mistake, and is violated with it.
 
-    ``time_limit`` applies to each of the two checks, and reaching it is a failure.
+    Args:
+        case: One of the cases that `mutants_of` returns.
+        time_limit: The seconds for each of the two checks. The test fails if one takes longer.
+
+    Returns:
+        None. A mutant that is not caught raises AssertionError.
+
+    Example:
+        >>> from gangproof.testing import assert_caught, mutants_of
+        >>> assert_caught(mutants_of("reservation")[0])
     """
     __tracebackhide__ = True
     base = explore(case.mutant.base(), time_limit=time_limit)
@@ -189,10 +253,24 @@ def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
 
 
 def assert_conforms(spec: Spec, driver: str | Callable[..., object], /, **keywords: Any) -> FuzzedDriver:
-    """Assert that `gangproof.fuzz_driver` passes with these arguments, and return its result.
+    """Assert that a scheduler's code takes only steps that a spec allows, by testing it with random inputs.
 
-    Unless the arguments say otherwise, the test follows ``--hypothesis-seed``, and has more inputs if Hypothesis's
-    settings have more examples. A failure is saved in the example database, and tried first the next time.
+    Unless the keywords say otherwise, the test follows ``--hypothesis-seed``, and tries more inputs if Hypothesis's
+    settings have more examples. A failure is saved in Hypothesis's example database, and tried first the next time.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        driver: The adapter that gives inputs to the scheduler and reports its steps, as for `gangproof.fuzz_driver`.
+        **keywords: The options of `gangproof.fuzz_driver`, and values for the spec's own parameters.
+
+    Returns:
+        The result of `gangproof.fuzz_driver`.
+
+    Example:
+        >>> from gangproof.testing import assert_conforms
+        >>> _ = gangproof.example("own-driver", "mine")
+        >>> bool(assert_conforms("gang", "mine/driver.py:Driver", inputs=30, draws=0))
+        True
     """
     __tracebackhide__ = True
     result = fuzz_with_settings(spec, driver, keywords)
@@ -203,24 +281,52 @@ def assert_conforms(spec: Spec, driver: str | Callable[..., object], /, **keywor
 
 
 class System(Protocol):
-    """An adapter for the implementation under test."""
+    """The two methods that `state_machine` needs from the code under test.
+
+    Names and values are written as in a run: an argument is ``"app1"``, and a set is ``"{app1, app2}"``.
+    """
 
     def perform(self, action: str, *arguments: str) -> None:
         """Apply an action of the spec, given the names of its arguments."""
 
     def observed(self) -> Mapping[str, Value]:
-        """Return the cells of the spec's state that the implementation can report, named as in traces."""
+        """Return the values of the spec's variables that the code knows, as in ``{"phase[app1]": "NEW"}``."""
 
 
 def state_machine(
     spec: Spec, make: Callable[[], System], *, actions: Sequence[str] | None = None, **parameters: Any
 ) -> type[RuleBasedStateMachine]:
-    """Return a Hypothesis state machine that applies random enabled steps to both the spec and ``make()``.
+    """Return a Hypothesis test that applies the same random steps to a spec and to your code, and compares them.
 
-    Their states must agree after each step. pytest runs its ``TestCase``. Raises ValueError for an unknown action, if
-    none of ``actions`` is enabled at first, or if the spec has several initial states.
+    The spec chooses each step, so this suits code that decides nothing itself, such as a cache. It cannot find a
+    check that your code has left out. Use `assert_conforms` for that.
 
-    It never lets the code decide, so it cannot find a missing check. `assert_conforms` does.
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        make: A function or class that returns a new `System`, which wraps your code.
+        actions: The actions to apply. By default, all.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A ``RuleBasedStateMachine``. Assign its ``TestCase`` to a name in your test file, and pytest runs it.
+
+    Raises:
+        ValueError: If an action is unknown, if none of ``actions`` can happen at first, or if the spec has several
+            initial states.
+
+    Example:
+        >>> from hypothesis import settings
+        >>> from gangproof.testing import state_machine
+        >>> class Inbox:
+        ...     def __init__(self):
+        ...         self.phases = {}
+        ...     def perform(self, action, app):
+        ...         self.phases[f"phase[{app}]"] = "ACCEPTED"
+        ...     def observed(self):
+        ...         return self.phases
+        >>> TestInbox = state_machine("reservation", Inbox, actions=["submit"]).TestCase
+        >>> TestInbox.settings = settings(max_examples=5, stateful_step_count=5)
+        >>> TestInbox().runTest()
     """
     machine = machine_of(spec, **parameters)
     known = [a.name for a in machine.finish().actions]
@@ -247,7 +353,7 @@ def state_machine(
                 self.compare("at the start")
                 if not self.options():
                     actions = sorted(wanted)
-                    raise ValueError(f"{machine.name}: none of {actions} is enabled at first, so nothing is tested")
+                    raise ValueError(f"{machine.name}: none of {actions} can happen at first, so nothing is tested")
                 on_failure.pop_all()
 
         def compare(self, event: str) -> None:
@@ -263,7 +369,7 @@ def state_machine(
             self.threads.close()
             if self.walk.state != self.walk.walked.initial and not Beside.has_compared:
                 warnings.warn(
-                    f"observed() has returned no cell of {machine.name}, so nothing was compared", stacklevel=1
+                    f"observed() has returned no variable of {machine.name}, so nothing was compared", stacklevel=1
                 )
 
         def options(self) -> list[Call]:

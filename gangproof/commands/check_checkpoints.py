@@ -54,7 +54,7 @@ def print_how_to_resume(verdict: Checked, *, was_asked_for: bool) -> None:
         # --manifests needs an empty directory, so the next run must go without it once the files are written.
         done = ["manifests"] if verdict.manifests and verdict.manifests.files else []
         again = _resume_command(saved, *done)
-        echo(f"checkpoint of {saved.stat().st_size:,} bytes: {saved}\nto resume: {again}", err=True)
+        echo(f"The search was saved in {saved} ({saved.stat().st_size:,} bytes).\nto resume: {again}", err=True)
     elif is_stopped and not verdict.ranges:
         echo("there is no checkpoint of this run", err=True)
 

@@ -48,7 +48,7 @@ def write_trace(machine: Machine, verdict: Checked, shown: str | None, form: str
     machine = machine_of(verdict, result, machine)
     if result is None or result.trace is None:
         why = "nothing is violated" if result is None else f"{result.name}: {result.how}"
-        echo(f"no trace was written; {why}", err=True)
+        echo(f"no trace was written, because there is no run to show ({why})", err=True)
         return
     if form == "markdown":
         text = verdict.markdown(result.name)

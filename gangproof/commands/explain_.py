@@ -13,26 +13,27 @@ from gangproof.commands.terminal import print_result
 @click.command("explain")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@single_option("--state", metavar="EXPR", help="Show a shortest run to a state where EXPR holds.")
+@single_option("--state", metavar="EXPR", help="Show a shortest run after which the condition EXPR is true.")
 @single_option(
-    "--action", metavar="CALL", help="Explain whether an action, such as 'allocate(app1, node2)', is enabled."
+    "--action", metavar="CALL", help="Explain why a step, such as 'allocate(app1, node2)', can or cannot happen."
 )
-@single_option("--property", metavar="NAME", help="Evaluate --action on the trace of this property.")
-@click.option("--step", type=Count(0), help="Evaluate --action after this step.  [default: the last]")
+@single_option("--property", metavar="NAME", help="Examine --action in the run that violates this property.")
+@click.option("--step", type=Count(0), help="Examine --action after this step of the run.  [default: the last]")
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(spec: str, parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
-    """Explain how a state of SPEC is reached, or why an action is disabled.
+    """Show how SPEC can reach a state, or why one of its steps can or cannot happen.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    --action is evaluated in the initial state, in the nearest state that satisfies --state, or on the trace of
-    --property. EXPR uses variables, elements, enum members, Python's operators, and the functions sum, all, any, count,
-    min, max and implies.
+    EXPR is a Python condition on the spec's variables, such as 'phase[app1] == RUNNING'. It may use the functions sum,
+    all, any, count, min, max and implies.
 
-    Exit status: 0 answered, 2 bad input, 3 unknown (a limit was reached), 4 no reachable state matches.
+    --action examines a step at the end of the run that --state or --property selects, or else in the initial state.
+
+    Exit status: 0 answered, 2 bad input, 3 unknown (a limit was reached), 4 EXPR is never true.
     """
     from gangproof.designs.specs import Instance, check_properties
 

@@ -26,10 +26,10 @@ from gangproof.output.text import to_text
     "--project",
     multiple=True,
     metavar="EXPR,...",
-    help="Merge states that agree on these expressions, such as 'state[app1]'. Repeat for more diagrams. "
-    "[default: the enum variables of each entity, or of one entity of a symmetric sort]",
+    help="Draw a box for each value of these expressions, such as 'state[app1]'. Repeat it for more diagrams.  "
+    "[default: the spec's enum variables]",
 )
-@click.option("--loops", is_flag=True, help="Show self-loops in diagrams.")
+@click.option("--loops", is_flag=True, help="Also draw the steps that lead from a box to itself.")
 @click.option(
     "-o",
     "--output",
@@ -42,9 +42,9 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    A diagram merges states to show a life cycle, and labels each edge with its actions. A model contains the whole
-    spec. Properties that the target cannot express are omitted, with a warning; any other unsupported construct is an
-    error.
+    A diagram shows a life cycle, such as the phases of one gang, with the actions that lead from one to the next. A
+    model contains the whole spec. If the other tool cannot express a property, that property is left out with a
+    warning. Anything else that it cannot express is an error.
 
     Exit status: 0 written, 2 bad input or an unsupported construct.
     """

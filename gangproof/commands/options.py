@@ -62,7 +62,8 @@ assume_option = click.option(
     metavar="EXPRESSION",
     multiple=True,
     callback=_all_of,
-    help='Leave out the sets for which this Python condition is false, such as "max(size) <= quota". May be repeated.',
+    help='Leave out the configurations for which this Python condition is false, such as "max(size) <= quota". '
+    "May be repeated.",
 )
 cluster_input = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
 gang_seed_option = click.option(

@@ -11,10 +11,10 @@ from gangproof.commands.terminal import print_answer, print_document, warn
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(spec: str, parameters: tuple[str, ...], as_json: bool) -> int:
-    """Print SPEC as it is built: its variables, actions, properties and helpers.
+    """Print the variables, actions, properties and helpers of SPEC.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Parameters are replaced by their values, and code that
-    they exclude is left out. Helpers keep their names, and are defined at the end.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. The listing has the value of each parameter in place of
+    its name, and leaves out code that those values switch off. Helper functions are defined at the end.
 
     Exit status: 0 printed, 2 bad input.
     """

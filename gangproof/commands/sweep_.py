@@ -26,8 +26,12 @@ _FILE = click.Path(dir_okay=False, path_type=Path)
 )
 @click.option("--address", metavar="ADDRESS", help="Address of a Ray or Dask cluster.  [default: start a local one]")
 @click.option("--workers", type=Count(1, 1024), help="Number of local processes.  [default: one per core]")
-@click.option("--results", type=_FILE, help="Save results to FILE, and reuse those already there.")
-@click.option("--symmetry", is_flag=True, help="Enable symmetry reduction.")
+@click.option("--results", type=_FILE, help="Save each verdict to FILE, and reuse the verdicts that it already has.")
+@click.option(
+    "--symmetry",
+    is_flag=True,
+    help="Count states as one if they differ only in the names of equal nodes or gangs. Liveness is then UNKNOWN.",
+)
 @click.option("--max-states", type=Count(), help="Stop each check with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop each check with UNKNOWN at this memory use, such as 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop each check with UNKNOWN after this many seconds.")
@@ -36,13 +40,13 @@ _FILE = click.Path(dir_okay=False, path_type=Path)
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, **options: Any) -> int:
-    """Check SPEC with every combination of parameter values.
+    """Check SPEC once for each combination of parameter values, and print a table of the verdicts.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    VALUES is one value, a range (apps=1..4, or quota=2..8..2 in steps of 2) or a list (policy=fifo,fair). Repeat a NAME
-    to add values. For a tuple parameter, 3,2 is one value. With --results, running the command again resumes an
-    interrupted sweep.
+    VALUES is one value, a range (apps=1..4, or quota=2..8..2 in steps of 2) or several values (policy=fifo,fair).
+    Repeat a NAME to add values. If the parameter itself is a list, 3,2 is one value. With --results, running the
+    command again continues an interrupted sweep.
 
     Exit status, of the worst combination: 1 violated, 2 bad input or invalid parameters, 3 unknown, 4 vacuous, 0 all
     hold.

@@ -28,6 +28,10 @@ _BEYOND_THE_DESIGN: Final = {
     "kubernetes": "models the code of Kubernetes 1.37.2, and lets a binding fail",
 }
 """How each name, without parameters, differs from its design.py."""
+_ABOUT_DESIGN_FILES: Final = (
+    "Each real design also has a short version that follows only its design document. To use it, write NAME:design, "
+    "as in yunikorn:design. Compared with that version:"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +87,19 @@ class Catalogue(Answer):
 
 
 def list_specs(name: str | None = None) -> Catalogue:
-    """List the bundled specs, or only ``name``, with their parameters, actions, properties and mutants."""
+    """List the specs that come with gangproof.
+
+    Args:
+        name: List only the spec with this name.
+
+    Returns:
+        A result whose ``specs`` each have a ``name``, a ``doc``, and their ``parameters``, ``actions``, ``properties``
+        and ``mutants``.
+
+    Example:
+        >>> [parameter.name for parameter in gangproof.list_specs("reservation").specs[0].parameters]
+        ['apps', 'size', 'instances', 'capacity', 'quota']
+    """
     if name is not None and name not in SHIPPED:
         raise UsageError(f"no bundled spec is named {name!r}; choose one of {', '.join(SHIPPED)}")
     return Catalogue(tuple(map(_info, SHIPPED if name is None else [name])))
@@ -112,13 +128,13 @@ def overview() -> Iterator[Block]:
     first = "reservation"
     groups = {
         "start here": [first],
-        "source design": SOURCE_DESIGNS,
+        "real design": SOURCE_DESIGNS,
         "other spec": [name for name in SHIPPED if name not in (first, *SOURCE_DESIGNS)],
     }
     for title, names in groups.items():
-        yield Table((title, "about"), [(name, summary_of(name)) for name in names])
+        yield Table((title, "what it models"), [(name, summary_of(name)) for name in names])
     differences = Lines([f"{name} {text}." for name, text in _BEYOND_THE_DESIGN.items()])
-    yield Section("NAME:design is the design.py of a source design. Compared with that file,", [differences])
+    yield Section(_ABOUT_DESIGN_FILES, [differences])
     next_steps = [
         "`gangproof list NAME` explains a spec and its parameters.",
         f"`gangproof example {first}` gives you a copy to edit.",
@@ -129,16 +145,19 @@ def overview() -> Iterator[Block]:
 def _one_spec(entry: SpecInfo) -> Iterator[Block]:
     yield Lines([f"{entry.name}: {entry.doc}"])
     if difference := _BEYOND_THE_DESIGN.get(entry.name):
-        yield f"Compared with its design.py ({entry.name}:design), it {difference}."
+        yield (
+            f"{entry.name}:design is a short version that follows only the design document. "
+            f"Compared with that, {entry.name} {difference}."
+        )
     parameters = {parameter.name: parameter for parameter in entry.parameters}
     groups = [
         Section("; ".join(_parameter(parameters[name]) for name in names), [Section("", [meaning])])
         for names, meaning in meanings(entry.name)
     ]
-    yield Section("Parameters:", groups)
+    yield Section("Parameters, with their defaults:", groups)
     next_steps = [
         f"`gangproof show {entry.name}` prints its actions and properties.",
-        f"`gangproof mutants {entry.name} --list` lists its {counted(len(entry.mutants), 'mutant')}.",
+        f"`gangproof mutants {entry.name} --list` lists {counted(len(entry.mutants), 'faulty variant')} of it.",
     ]
     yield Lines(next_steps)
 

@@ -108,7 +108,7 @@ class Explained(Answer):
             yield Headline(_headline(self.condition or "", reached))
             if reached.trace is not None:
                 yield run_of(reached.trace, as_table=True)
-                yield "" if reached.note is None else f"Note on this trace: {reached.note}."
+                yield "" if reached.note is None else f"Note on this run: {reached.note}."
         if self.enabling is not None:
             yield from guard_blocks(self.enabling, self.place)
         yield spec_line(self.spec, self.about)
@@ -116,10 +116,13 @@ class Explained(Answer):
 
 def _headline(condition: str, reached: Reached) -> str:
     if reached.outcome is Outcome.UNKNOWN:
-        return f"UNKNOWN: {condition}: {reached.how}."
-    if reached.trace is not None:
-        return f"REACHED after {in_steps(len(reached.trace))}: {condition}"
-    return f"UNREACHABLE in all {counted(reached.states, 'state')}: {condition}"
+        return f"UNKNOWN: no run was found for {condition}, but the search was not complete ({reached.how})."
+    if reached.trace is None:
+        states = counted(reached.states, "state")
+        return f"UNREACHABLE: {condition} is never true. The search covered all {states} that the system can reach."
+    if not reached.trace.steps:
+        return f"REACHED: {condition} is true from the start."
+    return f"REACHED: {condition} becomes true after {in_steps(len(reached.trace))}. This is a shortest such run."
 
 
 @takes_parameters
@@ -138,13 +141,40 @@ def explain(
     progress: Callable[[Progress], None] | None = None,
     **parameters: object,
 ) -> Explained:
-    """Find a shortest run to a state where the expression ``state`` holds, or explain whether ``action`` is enabled.
+    """Show how a spec can reach a state, or why one of its actions can or cannot happen.
 
-    The action is evaluated in the initial state, or after ``step`` of the run to ``state`` or the trace of
-    ``property``. If the spec has a parameter named like one of these, pass ``machine(spec, ...)``.
+    Give ``state``, ``action`` or both. If the spec has a parameter with the name of one of these options, build it
+    first, and pass ``machine(spec, ...)``.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        state: A condition on the spec's variables, such as ``"state[app1] == RUNNING"``. The result has a shortest
+            run to a state in which it is true.
+        action: An action with its arguments, such as ``"submit(app1)"``. It is examined at the end of the run that
+            ``state`` or ``property`` selects, or else in the initial state.
+        property: Examine ``action`` in the run that `check` finds for this property.
+        step: Examine ``action`` after this step of the run, and not at its end.
+        max_states: Stop with UNKNOWN after this many states.
+        max_memory: Stop with UNKNOWN when the search uses this much memory, in bytes or as a text such as ``"4G"``.
+        time_limit: Stop with UNKNOWN after this many seconds.
+        progress: A function that is called now and then with the numbers of states found so far.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A result that ``print`` explains. With ``state``, ``reached.trace`` is the run, or None if there is none. With
+        ``action``, ``enabling.enabled`` says whether the step can happen, and ``enabling.guards`` has its conditions.
+
+    Example:
+        >>> len(gangproof.explain("reservation", state="phase[app1] == RESERVING").reached.trace)
+        2
+        >>> gangproof.explain("reservation", action="start(app1)").enabling.enabled
+        False
     """
     if state is None and action is None:
-        raise UsageError("nothing to explain; give `state`, `action` or both")
+        raise UsageError(
+            "there is nothing to explain. Give `state` to see how a state is reached, "
+            "or `action` to see why a step can or cannot happen"
+        )
     if property is not None and (state is not None or action is None):
         raise UsageError("`property` needs `action`, and cannot be combined with `state`")
     if step is not None and (action is None or (state is None and property is None)):
@@ -177,7 +207,7 @@ def explain(
 def _undecided(verdict: Verdict, name: str) -> Reached:
     found = verdict[name]
     if found.outcome is not Outcome.UNKNOWN:
-        raise UsageError(f"{name} has no trace: {found.outcome.value}, {found.how}")
+        raise UsageError(f"there is no run to examine for {name} ({found.outcome.value}: {found.how})")
     return Reached(Outcome.UNKNOWN, found.how, verdict.coverage.distinct_states, None, found.note)
 
 

@@ -76,7 +76,28 @@ def export(
     progress: Callable[[Progress], None] | None = None,
     **parameters: object,
 ) -> Exported:
-    """Export a spec. ``to`` is dot, mermaid, markdown, tla or promela. Files are written only with ``output``."""
+    """Export a spec as a diagram, or as a model for the model checkers TLC or Spin.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        to: The format. ``"dot"``, ``"mermaid"`` and ``"markdown"`` give a diagram. ``"tla"`` gives a model for TLC,
+            and ``"promela"`` one for Spin.
+        project: For a diagram, the expressions whose values become its boxes, such as ``["state[app1]"]``. Each entry
+            gives one diagram. By default, the diagrams show the spec's enum variables.
+        loops: For a diagram, also draw the steps that lead from a box to itself.
+        output: The file to write, or for a model also a directory. Without it, nothing is written.
+        progress: A function that is called now and then with the numbers of states found so far.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A result whose ``text`` is the export. ``configuration`` is the configuration file for TLC, ``notes`` name the
+        properties that the format cannot express, and ``files`` are the files that were written.
+
+    Example:
+        >>> result = gangproof.export("gang", "tla", output=".")
+        >>> [file.name for file in result.files]
+        ['Gang.tla', 'Gang.cfg']
+    """
     check_choice("to", to, FORMATS)
     if to in ("tla", "promela") and (project or loops):
         raise UsageError(f"`project` and `loops` apply to diagrams, not to {to}")
@@ -96,11 +117,23 @@ def export(
 
 @shows_progress()
 def state_graph(machine: Spec, max_states: int = MAX_STATES, **parameters: object) -> MultiDiGraph:
-    """Return all reachable states and the steps between them, for networkx. States are numbered breadth-first.
+    """Return all states that a spec can reach, and the steps between them, as a networkx graph.
 
-    Nodes have ``state``, ``raw``, ``distance``, ``initial``, ``end`` and ``terminal``. Edges are keyed by their call,
-    and have ``action`` and ``arguments``. A ``state`` is a dictionary from the name of each cell to its value, as in
-    ``{"phase[job1]": "RUNNING", "held[job1, node2]": 1, "is_open": True}``. ``parameters`` go to the spec.
+    Args:
+        machine: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        max_states: Raise an error if the spec has more states than this.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A ``networkx.MultiDiGraph`` whose nodes are numbered in breadth-first order. A node has the attributes
+        ``state``, ``raw``, ``distance``, ``initial``, ``end`` and ``terminal``. Its ``state`` is a dictionary such as
+        ``{"phase[job1]": "RUNNING", "held[job1, node2]": 1}``. The key of an edge is its step, such as
+        ``"submit(app1)"``, and its attributes are ``action`` and ``arguments``.
+
+    Example:
+        >>> graph = gangproof.state_graph("gang")
+        >>> graph.number_of_nodes(), graph.nodes[0]["initial"]
+        (144, True)
     """
     return graph.state_graph(specs.machine(machine, **parameters), max_states)
 
@@ -134,13 +167,15 @@ def _promela(built: Machine, output: Path | None) -> Exported:
     made = promela(built)
     notes = []
     if made.starts > 1:
-        notes.append(f"{made.starts} initial states: Spin stores one more state, in which it chooses one")
+        notes.append(
+            f"Spin will count one state more than gangproof, in which it picks one of the {made.starts} initial states."
+        )
     result = Exported(made.name, made.text, notes=(*notes, *_omitted(made.left_out)), warnings=built.warnings)
     return _written(result, output / f"{made.name}.pml" if output and output.is_dir() else output)
 
 
 def _omitted(left_out: Sequence[tuple[str, str]]) -> tuple[str, ...]:
-    return tuple(f"not exported: {name} ({why})" for name, why in left_out)
+    return tuple(f"The property {name} was not exported, because {why}." for name, why in left_out)
 
 
 def _written(result: Exported, file: Path | None) -> Exported:

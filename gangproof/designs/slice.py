@@ -9,7 +9,7 @@ from typing import Any, Literal
 from gangproof.designs.blocks import instance_text, spec_line
 from gangproof.designs.specs import Spec, instance_for, takes_parameters
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Code, Headline, Lines, Table
+from gangproof.output.document import Block, Code, Headline, Hint, Table
 from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress, states
@@ -65,19 +65,32 @@ class Refinement(Answer, SliceReport):
         """1 unless the spec refines its slice."""
         return 0 if self.is_slice else 1
 
-    def document(self) -> Iterator[Block]:
-        """Yield the verdict, and how actions and properties map to the slice."""
-        abstraction = instance_text(self.small.name, self.small.parameters)
+    def document(self, *, verbose: bool = False) -> Iterator[Block]:
+        """Yield the verdict. ``verbose`` adds how actions and properties map to the slice."""
+        name, abstraction = self.full.name, instance_text(self.small.name, self.small.parameters)
         if self.first_bad is not None:
-            yield Headline(f"VIOLATED: {self.full.name} does not refine {abstraction}")
+            yield Headline(
+                f"VIOLATED: {name} can do something that its simplified version, the slice {abstraction}, cannot. "
+                f"A proof about the slice therefore says nothing about {name}."
+            )
             yield Code(self.first_bad.text)
         else:
-            counts = (
-                f"All {self.steps:,} steps compared; {self.stutters:,} leave the slice unchanged. "
-                f"{self.states:,} states, {self.slice_states:,} for the slice."
+            yield Headline(
+                f"HOLDS: {name} behaves like its simplified version, the slice {abstraction}. "
+                f"At these sizes, what is proved for the slice also holds for {name}."
             )
-            yield Lines([Headline(f"HOLDS: {self.full.name} refines {abstraction}"), counts])
-            yield Table(("action", "in the slice"), [(name, ", ".join(seen)) for name, seen in self.seen_as.items()])
+            yield (
+                f"The check compared all {self.steps:,} steps in the {self.states:,} states of {name}. "
+                f"Each is a step of the slice, or leaves the slice unchanged."
+            )
+            if not verbose:
+                yield Hint(command="To see how each action and property maps to the slice, add --verbose")
+                yield spec_line(name, subject_of(self.full))
+                return
+            yield f"{self.stutters:,} steps leave the slice unchanged. The slice has {self.slice_states:,} states."
+            yield Table(
+                ("action", "in the slice"), [(action, ", ".join(seen)) for action, seen in self.seen_as.items()]
+            )
             follows = self.definition.follows
             rows = [
                 (claim.name, ", ".join(follows[claim.name])) for claim in self.full.properties if claim.name in follows
@@ -91,7 +104,7 @@ def left_out_table(definition: Slice, full: Machine) -> Table:
     """Return the variables and actions of a spec that its slice leaves out."""
     names = [*(variable.name for variable in full.variables), *(action.name for action in full.actions)]
     rows = [(name, definition.removed[name]) for name in names if name in definition.removed]
-    return Table(("left out", "because"), rows)
+    return Table(("left out of the slice", "because"), rows)
 
 
 @takes_parameters
@@ -104,7 +117,25 @@ def check_slice(
     progress: Callable[[Progress], None] | None = None,
     **parameters: object,
 ) -> Refinement:
-    """Check that a bundled spec, given by name, refines its abstraction at these sizes."""
+    """Check that a bundled spec behaves like its slice, which is a simplified version that is easier to prove.
+
+    Each step of the spec must be a step of the slice, or leave the slice's state unchanged. What is proved for the
+    slice then also holds for the spec, at the sizes that were checked.
+
+    Args:
+        spec: The name of a bundled spec that has a slice, such as ``"yunikorn"``.
+        max_states: Raise an error if the spec has more states than this.
+        progress: A function that is called now and then with the numbers of states found so far.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A result whose ``is_slice`` says whether every step matches. If not, ``first_bad`` is the first step that does
+        not. ``seen_as`` maps each action of the spec to those of the slice.
+
+    Example:
+        >>> gangproof.check_slice("yunikorn", apps=1, size=1, nodes=1).is_slice
+        True
+    """
     if isinstance(spec, Machine):
         raise UsageError("a refinement check needs the name of a bundled spec, not a machine")
     instance = instance_for(spec, "a refinement check")

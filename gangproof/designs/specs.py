@@ -35,7 +35,22 @@ class FixedParametersError(UsageError, TypeError):
 
 
 def machine(spec: Spec, /, **parameters: object) -> Machine:
-    """Build the machine of a spec. A parameter may be given as on the command line: ``policy="fair"``."""
+    """Build a spec for one configuration, and return its state machine.
+
+    Every function that takes a spec also takes the result.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``. An enum may be given by its name on the
+            command line, as in ``policy="fair"``.
+
+    Returns:
+        A ``Machine``, with its ``name``, ``parameters``, ``actions`` and ``properties``.
+
+    Example:
+        >>> gangproof.machine("reservation", quota=6).parameters["quota"]
+        6
+    """
     if not isinstance(spec, Machine | Instance):
         check_spec(spec)
         return build_spec(spec, parameters)
@@ -61,19 +76,51 @@ def current_machine(spec: Spec, /, **parameters: object) -> Machine:
 
 
 def vary(spec: Spec, /, **parameters: object) -> Variation:
-    """Start a new spec as a copy of ``spec``, to add, replace or remove its parts by name.
+    """Start a variation: a copy of a spec in which you add, replace or remove parts by name.
 
-    The result is a machine, so every function accepts it. Its ``base`` is the unchanged machine, and its ``state`` has
-    the variables and helpers.
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A ``Variation``. It is a machine, so every function accepts it. Its ``base`` is the unchanged machine, and its
+        ``state`` has the variables and helpers.
+
+    Example:
+        >>> new = gangproof.vary("reservation")
+        >>> _ = new.drop_guard("drain", "is_empty")
+        >>> gangproof.check(new)["no_partial_gang_runs"].outcome.name
+        'VIOLATED'
     """
     base = machine(spec, **parameters)
     return Variation(base, base.name.removesuffix(UNNAMED) + UNNAMED)
 
 
 def combine(spec: Spec, /, *variations: Callable[[Machine], Machine], **parameters: object) -> Variation:
-    """Apply several variations to ``spec``. Each is a function that takes a machine and returns a variation of it.
+    """Apply several variations to one spec, to see whether the changes work together.
 
     If two of them change the same guard, write, helper, action or property, the error names both.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        *variations: Functions that each take a machine, and return a variation of it.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A ``Variation`` with all the changes.
+
+    Example:
+        >>> def drains_busy_instances(base):
+        ...     new = gangproof.vary(base)
+        ...     new.drop_guard("drain", "is_empty")
+        ...     return new
+        >>> def overfills_instances(base):
+        ...     new = gangproof.vary(base)
+        ...     new.drop_guard("reserve", "has_room")
+        ...     return new
+        >>> both = gangproof.combine("reservation", drains_busy_instances, overfills_instances, apps=1)
+        >>> gangproof.check(both)["no_instance_overfull"].outcome.name
+        'VIOLATED'
     """
     return combine_machine(machine(spec, **parameters), *variations)
 

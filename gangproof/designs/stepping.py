@@ -77,7 +77,23 @@ class Shown(Answer, Listing):
 
 
 def show(spec: Spec, /, **parameters: object) -> Shown:
-    """List a spec as it is built: parameters and the branches on them are resolved, and helpers keep their names."""
+    """List the variables, actions and properties of a spec, as they are built for the given parameters.
+
+    Parameters are replaced by their values, and code that those values switch off is left out.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A listing that ``print`` shows. ``result[name]`` is one action or property with its helpers. Each of its
+        ``parts`` has a ``kind``, a ``name`` and ``lines``.
+
+    Example:
+        >>> listing = gangproof.show("reservation")
+        >>> [part.name for part in listing.parts if part.kind == "action"][:3]
+        ['submit', 'admit', 'reserve']
+    """
     built = machine(spec, **parameters)
     return Shown(**fields_of(replace(listing(built), about=subject_of(built))))
 
@@ -91,16 +107,31 @@ def run(
     start: str | None = None,
     **parameters: object,
 ) -> Run:
-    """Step through a spec, from its initial state or from ``step`` of a ``trace``, by default its end.
+    """Step through a spec by hand, from its initial state or from a counterexample.
 
-    The trace may be a counterexample of another version of the spec. The condition ``start`` selects one of several
-    initial states. A run has the methods ``do``, ``at``, ``enabled``, ``why_not``, ``value``, ``expect`` and
-    ``explore``, and the attributes ``state``, ``trace`` and ``violated``.
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        trace: A run to start from, such as ``check(spec)[name].trace``. It may be a counterexample of another version
+            of the spec. By default, the run starts in the initial state.
+        step: Start after this step of ``trace``, and not at its end.
+        start: If the spec has several initial states, a condition that selects one.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A run. ``do`` returns the run with one more step, and ``at`` the run up to an earlier step. ``enabled`` lists
+        the steps that can happen next, and ``why_not`` explains one that cannot. ``value`` evaluates an expression,
+        ``expect`` asserts a condition, and ``explore`` shows buttons in a notebook. The attributes are ``state``,
+        ``trace``, and ``violated`` with the properties that are false.
+
+    Example:
+        >>> run = gangproof.run("reservation").do("submit", "app1").do("admit", "app1")
+        >>> run.state["phase[app1]"]
+        'RESERVING'
     """
     built = current_machine(spec, **parameters)
     if isinstance(trace, PropertyVerdict):
         if trace.trace is None:
-            raise UsageError(f"{trace.name} has no trace: {trace.outcome.value}, {trace.how}")
+            raise UsageError(f"there is no run to step through for {trace.name} ({trace.outcome.value}: {trace.how})")
         trace = trace.trace
     if trace is None:
         raise UsageError("the trace is None, as for a property that holds; to begin at the start, give no trace")

@@ -157,7 +157,21 @@ def _with_owners(result: Answer, blocks: list[Block]) -> list[Block]:
 
 
 def to_json(result: object, *, property: str | None = None) -> dict[str, Any]:
-    """Return what the command prints with ``--json``. ``property`` selects the trace of `check` and `simulate`."""
+    """Return a result as the data that its command prints with ``--json``.
+
+    Args:
+        result: What a function such as `check`, `compare` or `review` has returned.
+        property: For a result of `check` or `simulate`, the property whose run to include. By default, that is the
+            shortest counterexample.
+
+    Returns:
+        A dictionary of plain values, which ``json.dumps`` accepts.
+
+    Example:
+        >>> data = gangproof.to_json(gangproof.check("gang"))
+        >>> data["verdict"], data["distinct_states"]
+        ('holds', 144)
+    """
     if not isinstance(result, Answer) or result.json_format is None:
         raise TypeError(f"{type(result).__name__} is not the result of a command with --json")
     write = result.json_format.write

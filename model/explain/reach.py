@@ -59,5 +59,5 @@ def nearest(
         return Reached(Outcome.HOLDS, f"reached after {in_steps(len(trace))}", search.count, trace, note)
     if search.complete:
         return Reached(Outcome.VACUOUS, f"unreachable in all {count}", search.count)
-    how = f"{search.budget}; no match in the {count} explored, which are complete up to depth {search.complete_depth}"
+    how = f"{search.budget} after {count}, which include all runs of up to {in_steps(max(0, search.complete_depth))}"
     return Reached(Outcome.UNKNOWN, how, search.count)

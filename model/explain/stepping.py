@@ -47,8 +47,8 @@ class WhyNot:
     def headline(self) -> str:
         """The answer in one line."""
         if not self.failing:
-            return f"{self.call} is enabled"
-        return f"{self.call}{', which comes closest,' if self.is_closest else ''} is blocked"
+            return f"{self.call} can happen"
+        return f"{self.call}{', which comes closest,' if self.is_closest else ''} cannot happen"
 
     @property
     def reasons(self) -> tuple[tuple[int, str], ...]:

@@ -89,7 +89,7 @@ class Restriction:
                 if name not in given and name in point and is_numeric(point[name]):
                     point[name] = tuple(value) if type(value) is list else value
         if absent := [name for name in self.assumption.names if name not in point]:
-            raise self._error(f"this edition has no parameter {absent[0]}")
+            raise self._error(f"this version of the spec has no parameter {absent[0]}")
         values = {name: self._value(name, point) for name in self.assumption.names}
         try:
             self._evaluate(values)
@@ -166,7 +166,7 @@ def _fits_larger_sizes(shape: Shape, table: str, length: Term) -> bool:
 
 
 def _use_the_items(table: str) -> str:
-    return f"{table} is a tuple here, as every table is; write max({table}), {table}[0] or all(... for x in {table})"
+    return f"{table} is always a tuple here. Write max({table}), {table}[0] or all(... for x in {table})"
 
 
 def _raise_failure(build: Build, given: Point, message: str) -> NoReturn:
@@ -235,8 +235,8 @@ def nearest_included(instance: Instance) -> Instance:
             if not is_excluded(other):
                 return other
     raise AssumptionError(
-        f"found no set that the spec accepts and for which {instance.restriction.assumption.text} is true; "
-        "if there is one, give its values as NAME=VALUE"
+        f"found no configuration that the spec accepts and for which {instance.restriction.assumption.text} is true. "
+        "If there is one, give its values as NAME=VALUE"
     )
 
 

@@ -40,7 +40,10 @@ def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
 def _listed(path: str, function: Callable[..., Machine]) -> Sequence[Mutant]:
     listed = inspect.unwrap(function).__globals__.get("MUTANTS")
     if listed is None:
-        raise SpecLoadError(f"{path}: no MUTANTS; define MUTANTS = (Mutant(...), ...) with specs.mutant.Mutant")
+        raise SpecLoadError(
+            f"{path} lists no mutants. To let gangproof make them, add --generated. "
+            "To write your own, define MUTANTS = (Mutant(...), ...) with specs.mutant.Mutant"
+        )
     if not isinstance(listed, list | tuple):
         kind = type(listed).__name__
         raise SpecLoadError(f"{path}: MUTANTS must be a tuple of specs.mutant.Mutant, not {kind}")

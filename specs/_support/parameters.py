@@ -62,7 +62,7 @@ def parameters_of(function: Callable[..., Machine]) -> list[Parameter]:
     edition = default_edition(function)
     for p in signature_of(function).parameters.values():
         if p.default is p.empty:
-            raise ParameterError(f"{function.__name__}: parameter {p.name} has no default")
+            raise ParameterError(f"{function.__name__}: parameter {p.name} has no default. Give it one")
         hint = hints[p.name]
         kinds = kinds_of(hint)
         if not kinds:
@@ -88,9 +88,7 @@ def parse_assignments(known: Sequence[Parameter], assignments: Sequence[str]) ->
     for text in assignments:
         name, equals, value = text.partition("=")
         if not equals:
-            advice = (
-                "; check and prove select a property with --only" if text.isidentifier() and text not in by_name else ""
-            )
+            advice = ". To select a property, use --only" if text.isidentifier() and text not in by_name else ""
             raise ParameterError(f"expected NAME=VALUE, found {text!r}{advice}")
         check_known(by_name, name)
         if name in values:

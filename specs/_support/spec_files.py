@@ -30,17 +30,15 @@ def function_in(path: str, name: str) -> SpecFunction:
     candidates = _candidates(module)
     if not name and len(candidates) == 1:
         return next(iter(candidates.values()))
-    offered = (
-        ", ".join(f"{path}:{candidate}" for candidate in candidates)
-        or "none: a spec function is annotated '-> Machine'"
-    )
+    offered = ", ".join(f"{path}:{candidate}" for candidate in candidates)
+    advice = f"Name one of these: {offered}" if offered else "A spec is a function that is annotated '-> Machine'"
     if not name:
-        raise SpecLoadError(f"{path}: say which function: {offered}")
+        raise SpecLoadError(f"{path} has {'several specs' if candidates else 'no spec'}. {advice}")
     found = getattr(module, name, None)
     if isinstance(found, Machine):
         return _returning(found, name, module)
     if not inspect.isfunction(found):
-        raise SpecLoadError(f"{path} has no function {name!r}; it has {offered}")
+        raise SpecLoadError(f"{path} has no function {name!r}. {advice}")
     return found
 
 

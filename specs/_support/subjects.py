@@ -137,7 +137,7 @@ def _bundled_subject(machine: Machine, file: Path, values: Mapping[str, Any]) ->
     edition = shown(values.get(EDITION))
     is_varied = unchanged(machine) is not None
     if file.parent.name == "slice":
-        return _Subject(_SubjectKind.OTHER, "a slice, which abstracts the spec")
+        return _Subject(_SubjectKind.OTHER, "a slice, which is a simplified version of the spec")
     if modelled := _MODELLED.get((root.name, edition)):
         is_changed = values.get("repaired") or (is_varied and file.name == "machine.py")
         if is_changed:

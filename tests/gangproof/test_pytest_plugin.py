@@ -63,5 +63,5 @@ def test_loading_the_plugin_loads_no_engine() -> None:
 def test_an_action_that_never_fires_does_not_pass(tmp_path: Path) -> None:
     idle = "    @m.action\n    def idle(j: Job) -> None:\n        require(count_(running[k] for k in Job) > 1)\n"
     (tmp_path / "idle.py").write_text(TOY.replace("    return m", f"{idle}        running[j] = False\n    return m"))
-    with pytest.raises(AssertionError, match="never fired: idle"):
+    with pytest.raises(AssertionError, match="idle can never happen"):
         assert_holds(str(tmp_path / "idle.py"))

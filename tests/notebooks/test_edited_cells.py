@@ -379,6 +379,8 @@ def test_without_cell_ids_the_view_lists_the_changes_in_force(front_end):
         for call in (CHECKS[0], "gangproof.diff(new)", "gangproof.diff(new, m)", "gangproof.prove(new)"):
             shown = notebook.run("check", call)
             for text in (shown._repr_html_(), str(shown), DisplayFormatter().format(shown)[0]["text/plain"]):
-                assert all(part in text for part in ("Changes in force", *result.background.changes)), call
+                assert all(
+                    part in text for part in ("Your notebook has made these changes", *result.background.changes)
+                ), call
         function = "lambda: gangproof.vary(m).add_guard('take', has_turn)"
         assert notebook.run("check", f"gangproof.check({function})").background.changes == ()

@@ -47,7 +47,7 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     whole = Case(
         "state-space",
         "state-space",
-        "Every reachable state is explored, and every action fires.",
+        "The check covers every reachable state, and every action can happen.",
         _STATUS[rest.outcome.value],
         headline(rest),
         tuple(idle) if idle and verdict.coverage.complete else (_declared(machine, "")[0],),
@@ -73,7 +73,7 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
 
 
 def _assuming(assumption: str) -> tuple[str, ...]:
-    return (f"This leaves out the sets for which {assumption} is false.",) if assumption else ()
+    return (f"This leaves out the configurations for which {assumption} is false.",) if assumption else ()
 
 
 def _scope_text(words: Sequence[str], part: ScopeVerdict) -> str:
@@ -83,7 +83,7 @@ def _scope_text(words: Sequence[str], part: ScopeVerdict) -> str:
     spec, *given = words
     command = part.command or shlex.join(["gangproof", "check", spec, *assignments_in(part.scope, given)])
     symmetry = " --symmetry" if part.verdict.coverage.symmetry else ""
-    return f"This is in the scope {part.scope.name}: {command}{symmetry}"
+    return f"To check the configuration {part.scope.name} alone, run {command}{symmetry}"
 
 
 def of_diff(subject: str, found: Diffed) -> Suite:
@@ -147,7 +147,9 @@ def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: M
         places = tuple(
             ReportedPlace(a.at.file, a.at.line) for a in machine.actions if a.name in proof.unreached.never_fired
         )
-        cases.append(Case("actions", "actions", "Every action can fire.", Status.VACUOUS, vacuous_text(proof), places))
+        cases.append(
+            Case("actions", "actions", "Every action can happen.", Status.VACUOUS, vacuous_text(proof), places)
+        )
     elif caution := caution_text(proof):
         assumptions.append(f"{caution}.")
     if proof.certificate is not None and (warning := proof.certificate.warning):
@@ -222,7 +224,7 @@ def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Seq
         status = _STATUS[t.fate.value]
         places = () if status is Status.PASSED else (_declared(mutants[t.spec, t.name].base(), t.told.name)[0],)
         about, message = (
-            "Each mutant violates its target property.",
+            "Each deliberate mistake is caught by the property that it names.",
             f"mutant {t.name}: {t.fate.value}: {t.because}",
         )
         cases.append(Case(f"{t.spec} {t.name}", "mutant", about, status, message, places, t.what, seconds=t.seconds))
@@ -238,7 +240,7 @@ def of_generated_mutants(report: MutationReport) -> Suite:
         Case(
             name=mutant.mutation.name,
             rule="generated_mutant",
-            about="A check notices each change of the spec's runs.",
+            about="A property notices each deliberate mistake that changes the spec's runs.",
             status=statuses.get(mutant.fate.value, Status.PASSED),
             message=f"{mutant.mutation.name}: {mutant.fate.value}",
             places=(ReportedPlace(mutant.mutation.file, mutant.mutation.line),),
@@ -255,7 +257,7 @@ def of_sweep(found: Sweep, symmetry: bool) -> Suite:
     from gangproof.designs.sweeps.grid import assignments_of
     from specs._support.loading import find_function
 
-    places, about = (_defined(find_function(found.spec)),), "The spec holds for every set of the grid."
+    places, about = (_defined(find_function(found.spec)),), "The properties hold in every configuration of the sweep."
     cases = []
     for p in found.points:
         name, details = " ".join(assignments_of(p.parameters)), check_command(found.spec, p, symmetry, found.only)

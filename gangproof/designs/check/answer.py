@@ -86,7 +86,7 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
 
 def how_to_repeat(command: str) -> Section:
     """Return the command that shows a run again."""
-    return Section("To see this run again:", [Code(command)])
+    return Section("To repeat this run:", [Code(command)])
 
 
 def other_runs(verdict: Verdict, shown: str | None) -> Iterator[Block]:

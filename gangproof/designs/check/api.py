@@ -55,17 +55,60 @@ def check(
     stop: Callable[[], bool] | None = None,
     **parameters: object,
 ) -> Checked:
-    """Check the properties of a spec in every reachable state.
+    """Check the properties of a spec in every state that it can reach.
 
-    ``only`` names the properties that count, as a list or separated by commas. The built-in checks always count.
-    ``coverage`` also reports unused values and blocked actions. ``saving`` applies if no checkpoint is asked for, and
-    ``warn`` receives failures to write one. ``html`` is a file for a page that steps through the counterexamples.
-    It leads with the run of the property ``html_for``.
-    ``manifests`` is a new or empty directory for the manifests of one. ``manifests_for`` names its property.
-    ``scopes`` also checks each scope that the spec declares, and merges the verdicts. ``time_limit`` is for all.
-    ``draws`` checks those scopes, and then looks for a fault in up to that many drawn sets of sizes and values.
-    A parameter may be a `Between`. The verdict then covers every combination of the values.
-    ``assume`` leaves out the sets for which it is false, as in ``"max(size) <= quota"``.
+    By default this checks one configuration, which is one value for each parameter of the spec. ``scopes``, ``draws``
+    and ranges such as ``quota=gangproof.Between(1, 4)`` check more configurations.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
+        only: The properties that decide the verdict, as a list or separated by commas. The built-in checks always
+            count.
+        scopes: Also check each configuration that the spec declares with ``m.scope``.
+        draws: Check the declared configurations, and then look for a violation in up to this many random ones.
+        assume: Leave out the configurations for which this condition is false. It is a Python expression such as
+            ``"max(size) <= quota"``, or a function of some parameters.
+        max_states: Stop with UNKNOWN after this many states.
+        max_memory: Stop with UNKNOWN when the search uses this much memory, in bytes or as a text such as ``"4G"``.
+        time_limit: Stop with UNKNOWN after this many seconds. This limit is for all configurations together.
+        stop_at_first: Stop at the first violation, and leave the other properties undecided.
+        symmetry: Count states as one if they differ only in the names of interchangeable elements. This makes large
+            searches faster, but leaves liveness properties undecided.
+        vacuity: Test the properties themselves. The verdict is VACUOUS if some property notices none of the small
+            mistakes that gangproof then makes in the actions.
+        strict: Also answer VACUOUS if a declared value never occurs, or if a step changes nothing.
+        checkpoint: The file in which to save an unfinished search.
+        checkpoint_every: Also save the search at this interval, in seconds.
+        resume: A checkpoint of the same spec and parameters, from which to continue.
+        spill: A directory to which states are moved when memory runs out.
+        html: A file for a web page that steps through each counterexample.
+        html_for: The property whose run comes first on that page.
+        manifests: A new or empty directory, to which a counterexample is written as Kubernetes manifests.
+        manifests_for: The property whose counterexample becomes the manifests.
+        threads: The number of threads of the search. By default, gangproof chooses it.
+        coverage: Whether to find out why an action never happens, and which values never occur.
+        saving: For the command line: where to save the search after an interruption, if ``checkpoint`` is not given.
+        progress: A function that is called now and then with the numbers of states found so far.
+        mutant_progress: With ``vacuity``, a function that is called with the number of mistakes tried, and the number
+            of properties that have not noticed one yet.
+        draw_progress: With ``draws`` or ranges, a function that is called with a line of text on the progress.
+        warn: A function that is called with a message if a checkpoint cannot be written.
+        stop: A function that is called now and then. If it returns True, the search stops with UNKNOWN.
+        **parameters: Values for the spec's own parameters, such as ``quota=3``. A number may also be a range, given
+            as a `Between`, and every combination of the values is then checked.
+
+    Returns:
+        A result that is true only if the verdict is HOLDS. ``outcome`` is the verdict, and ``print`` shows the whole
+        answer. ``result[name]`` has the ``outcome`` and the ``trace`` of one property, and ``first_violation`` is the
+        violated property with the shortest run. ``coverage`` has the statistics of the search, ``costs`` the highest
+        total of each cost, and ``warnings`` the warnings. With ranges, ``rows`` has a row for each configuration.
+
+    Example:
+        >>> result = gangproof.check("gang", quota=3)
+        >>> result.outcome.name
+        'HOLDS'
+        >>> result["quota_never_exceeded"].how
+        'all 144 states'
     """
     refuse_parameters(spec, parameters)
     spec = with_assumption(spec, assume)

@@ -61,7 +61,9 @@ def _some(clauses: Sequence[str], most: int) -> list[str]:
 
 
 def _blocked(blocked: BlockedAction) -> list[Block]:
-    head = f"{blocked.action} never happens. Of {blocked.cases:,} attempts, its conditions were false in so many:"
+    head = (
+        f"{blocked.action} never happens. Of {counted(blocked.cases, 'attempt')}, this many failed on each condition:"
+    )
     rows = [(f"{c.false:,}", f"{c.alone:,}", _condition(c)) for c in blocked.conjuncts]
     parts: list[Block] = [head, Table(["false", "only this one false", "condition"], rows)]
     among = _among(blocked)

@@ -54,4 +54,4 @@ def refuse_conflicts(spec: Spec, **options: object) -> None:
         if search in given and _FOR_ONE_SET.intersection(given):
             raise UsageError(f"`{search}` cannot be combined with `vacuity`, `strict`, `checkpoint` or `resume`")
     if given and has_ranges(spec):
-        raise UsageError(f"a range cannot be combined with `{given[0]}`")
+        raise UsageError(f"a range cannot be combined with `{given[0]}`; leave out one of the two")

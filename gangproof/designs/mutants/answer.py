@@ -6,7 +6,8 @@ from typing import TypedDict
 
 from gangproof.designs.blocks import claim_sentences, heading, run_blocks
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Headline, Lines, Table
+from gangproof.output.document import Block, Headline, Hint, Lines, Table
+from gangproof.runtime.english import counted
 from model.explain.evidence import with_evidence
 from model.results.json_types.mutants import TrialJson
 from specs._support.design_rules import cited_rules
@@ -15,6 +16,12 @@ from specs._support.subjects import subjects_text
 from specs._support.trials import Fate, Trial
 from specs.mutant import Mutant
 from specs.registry import SHIPPED
+
+_FATES = {
+    Fate.CAUGHT: "is caught by",
+    Fate.SURVIVES: "survives. It should be caught by",
+    Fate.UNKNOWN: "is undecided. It should be caught by",
+}
 
 
 class MutantsAnswer(TypedDict):
@@ -57,22 +64,27 @@ class MutantReport(Answer):
         yield Headline(_summary(self.trials))
         for spec in dict.fromkeys(trial.spec for trial in self.trials):
             trials = [trial for trial in self.trials if trial.spec == spec]
-            yield Lines([heading(f"{spec}: {len(trials)}", {}, subjects_text(trial.about for trial in trials))])
+            yield Lines([heading(spec, {}, subjects_text(trial.about for trial in trials))])
             rows = [(trial.name, "-" if trial.steps is None else trial.steps, _breaks(trial)) for trial in trials]
-            yield Table(("mutant", "steps", "violates"), rows)
+            yield Table(("mutant", "steps", "caught by"), rows)
+        if self.trials:
+            example = min(self.trials, key=lambda trial: trial.fate is Fate.CAUGHT).name
+            advice = "To see the mistake and the run of one mutant,"
+            yield Hint(command=f"{advice} add --mutant {example}", python=f"{advice} pass mutant={example!r}")
 
 
 def _summary(trials: Sequence[Trial]) -> str:
-    caught = sum(t.fate is Fate.CAUGHT for t in trials)
-    reports = len({t.report for t in trials if t.report})
-    how_many = "all" if caught == len(trials) > 1 else f"{caught} of"
-    survive = [t.name for t in trials if t.fate is Fate.SURVIVES]
-    unknown = [t.name for t in trials if t.fate is Fate.UNKNOWN]
-    clauses = [f"{how_many} {len(trials)} mutants are caught ({sum(t.seconds for t in trials):.0f} s of exploration)"]
-    clauses += [f"reported bugs reproduced: {reports}"]
-    clauses += [f"SURVIVE: {', '.join(survive)}"] if survive else []
-    clauses += [f"UNKNOWN: {', '.join(unknown)}"] if unknown else []
-    return f"{'; '.join(clauses)}."
+    caught = sum(trial.fate is Fate.CAUGHT for trial in trials)
+    total = counted(len(trials), "mutant")
+    how_many = f"all {total}" if caught == len(trials) > 1 else f"{caught} of {total}"
+    sentences = [f"The properties catch {how_many}. A mutant is a copy of a spec with one deliberate mistake."]
+    if reports := len({trial.report for trial in trials if trial.report}):
+        sentences.append(f"The mutants reproduce {counted(reports, 'reported bug')}.")
+    if survivors := [trial.name for trial in trials if trial.fate is Fate.SURVIVES]:
+        sentences.append(f"These SURVIVE, which means that they are not caught: {', '.join(survivors)}.")
+    if undecided := [trial.name for trial in trials if trial.fate is Fate.UNKNOWN]:
+        sentences.append(f"These are UNKNOWN, because a limit was reached: {', '.join(undecided)}.")
+    return " ".join(sentences)
 
 
 def _breaks(trial: Trial) -> str:
@@ -86,11 +98,13 @@ def _trial(mutant: Mutant, trial: Trial) -> Iterator[Block]:
     parameters = {name: shown(value) for name, value in mutant.parameters.items()}
     lines = [
         heading(trial.spec, parameters, trial.about),
-        f"{trial.report}: {trial.source}" if trial.report else trial.source,
+        Headline(f"The mutant {trial.name} {_FATES[trial.fate]} {trial.told.name} ({trial.told.how})."),
+        f"It stands for {trial.report}: {trial.source}"
+        if trial.report
+        else f"It stands for this fault: {trial.source}",
         *(cited_rules(trial.source) if trial.spec in SHIPPED else ()),
-        f"fault: {trial.what}",
-        f"{trial.fate.value}: {trial.told.name}, {trial.told.how}",
-        f"{trial.because}." if trial.because else "",
+        f"The mistake in the spec: {trial.what}",
+        f"The reason: {trial.because}." if trial.because else "",
         f"It also violates {', '.join(trial.also)}." if trial.also else "",
     ]
     yield Lines(lines)
@@ -105,7 +119,7 @@ def listed_blocks(mutants: Mapping[tuple[str, str], Mutant]) -> Iterator[Block]:
     for spec in dict.fromkeys(spec for spec, _ in mutants):
         own = [mutant for (of, _), mutant in mutants.items() if of == spec]
         rows = [(mutant.name, mutant.report or "-", f"{mutant.violated}: {mutant.source}") for mutant in own]
-        yield f"{spec}: {len(rows)}"
-        yield Table(("mutant", "report", "violates"), rows)
+        yield f"{spec} has {counted(len(rows), 'mutant')}. Each is a copy of the spec with one deliberate mistake."
+        yield Table(("mutant", "bug report", "the property that should catch it, and the fault"), rows)
         if spec in SHIPPED:
             yield Lines(list(cited_rules(" ".join(row[-1] for row in rows))))

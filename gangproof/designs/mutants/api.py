@@ -23,7 +23,24 @@ from specs.registry import SHIPPED
 def list_mutants(
     spec: str | Callable[..., Machine] | None = None, *, mutant: str | None = None, reported: bool = False
 ) -> dict[tuple[str, str], Mutant]:
-    """Return the mutants that `mutants` would run, by spec and name."""
+    """Return the mutants that `mutants` would check, without checking them.
+
+    A mutant is a copy of a spec with one deliberate mistake, which some property should catch.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, or a function whose file has a list ``MUTANTS``. By
+            default, all bundled specs.
+        mutant: Return only the mutants with this name.
+        reported: Return only the mutants that reproduce a bug that was reported for a real scheduler.
+
+    Returns:
+        A dictionary from ``(spec, name)`` to the mutant. A mutant's ``violated`` names the property that should catch
+        it, and its ``make()`` builds the faulty machine.
+
+    Example:
+        >>> gangproof.list_mutants("reservation")["reservation", "no_quota"].violated
+        'quota_never_exceeded'
+    """
     if isinstance(spec, Machine):
         raise UsageError(needs_a_function("a list of mutants", spec))
     specs = {name: name for name in SHIPPED} if spec is None else {getattr(spec, "__name__", str(spec)): spec}
@@ -75,12 +92,34 @@ def mutants(
     progress: Callable[[int, int], None] | None = None,
     **parameters: Any,
 ) -> MutantReport | MutationReport:
-    """Check that the properties of a spec, by default of every bundled one, catch its mutants.
+    """Test the properties of a spec, by checking that they catch deliberate mistakes.
 
-    The mutants of a function are the entries of ``MUTANTS`` in its file or notebook that build it. ``reported`` is
-    ``--reports``. With ``generated``, the mutants are made from the spec's guards, writes, comparisons, constants,
-    variables and helpers. With ``scopes``, such a mutant survives only if it survives in every scope of the spec.
-    The spec then takes ``parameters`` or may be a machine, and ``time_limit`` is for all mutants together.
+    A mutant is a copy of the spec with one such mistake. By default, the mutants are the entries of the list
+    ``MUTANTS`` in the spec's file or notebook.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, or a function that returns a machine. By default, all
+            bundled specs. With ``generated``, it is required, and may also be a machine.
+        generated: Let gangproof make the mutants, by small changes to the spec's guards, writes, comparisons,
+            constants, variables and helpers.
+        scopes: With ``generated``, also try each configuration that the spec declares. A mutant then survives only if
+            it survives in all of them.
+        mutant: Check only the listed mutants with this name, and keep their runs.
+        reported: Check only the listed mutants that reproduce a bug that was reported for a real scheduler.
+        workers: The number of processes. By default, there is one for each core.
+        time_limit: The seconds for each check, or with ``generated`` for all together. A mutant that needs longer is
+            undecided.
+        progress: A function that is called with the number of finished mutants, and the number of all.
+        **parameters: With ``generated``, values for the spec's own parameters, such as ``quota=3``.
+
+    Returns:
+        A result that is true only if no mutant survives or is undecided. For listed mutants, each of its ``trials``
+        has a ``name`` and a ``fate``. With ``generated``, it has all ``mutants`` and the ``survivors``.
+
+    Example:
+        >>> result = gangproof.mutants("reservation", mutant="starts_early", workers=1)
+        >>> result.trials[0].fate.value
+        'caught'
     """
     if generated:
         if spec is None or mutant is not None or reported:

@@ -9,13 +9,13 @@ from gangproof.designs.sweeps.figure import heat_map
 from gangproof.designs.sweeps.grid import assignments_of
 from gangproof.designs.sweeps.points import Point
 from gangproof.designs.sweeps.record import SweepRecord
-from gangproof.output.document import Block, Code, Figure, Lines, Status, Table
+from gangproof.output.document import Block, Code, Figure, Lines, Section, Status, Table
 from gangproof.output.json_views import At, View, texts
 from gangproof.output.rows import Row
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.runtime.diagnostic import diagnostics_json
-from gangproof.runtime.english import counted
-from model.results.wording import with_subject
+from model.results.covered import in_sets
+from model.results.wording import listed, with_subject
 
 _FIGURES = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
 _INTEGER = re.compile(r"-?\d+")
@@ -37,23 +37,23 @@ def sweep_blocks(found: SweepRecord, *, symmetry: bool) -> Iterator[Block]:
         for point in found.points
     ]
     yield Figure(f"The verdict of {found.spec} by {' and '.join(axes)}", lambda: heat_map(found))
-    yield Lines([with_subject(found.spec, found.about), Table([*axes, "verdict", "states", "reason"], rows)])
-    closing: list[Block] = [*headline(found)]
+    yield Lines([with_subject(f"spec: {found.spec}", found.about), *headline(found)])
+    yield Table([*axes, "verdict", "states", "reason"], rows)
     if found.worst.verdict != "holds":
-        closing.append(Code(f"Details: {check_command(found.spec, found.worst, symmetry, found.only)}"))
-    yield Lines(closing)
+        command = check_command(found.spec, found.worst, symmetry, found.only)
+        yield Section("To see the worst result in full:", [Code(command)])
 
 
 def headline(found: SweepRecord) -> Iterator[str]:
     """Yield the number of points with each verdict, and what limits those verdicts."""
     verdicts = Counter(point.verdict for point in found.points)
-    counts = ", ".join(f"{verdict} at {count:,}" for verdict, count in verdicts.items())
-    reused = f" {found.reused:,} reused from earlier results." if found.reused else ""
-    yield f"{counted(len(found.points), 'set')}: {counts}.{reused}"
+    counts = listed([f"{verdict.upper()} in {count:,}" for verdict, count in verdicts.items()])
+    reused = f" It reused {found.reused:,} from an earlier sweep." if found.reused else ""
+    yield f"The sweep covers {in_sets(len(found.points))}. The verdict is {counts}.{reused}"
     if found.only:
         yield f"Only {', '.join(found.only)} and the built-in checks count."
     if little := sum(point.verdict == "holds" and bool(point.reason) for point in found.points):
-        yield f"Little was checked at {counted(little, 'set')}."
+        yield f"Little was checked in {in_sets(little)}, as the table explains."
 
 
 def check_command(spec: str, point: Point, symmetry: bool, only: tuple[str, ...] = ()) -> str:

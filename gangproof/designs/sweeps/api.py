@@ -27,7 +27,7 @@ from specs._support.parameters import parameters_of
 
 
 @with_checked_limits
-@shows_progress(counting("sets"))
+@shows_progress(counting("configurations"))
 def sweep(
     spec: str | Callable[..., Machine],
     grid: Mapping[str, object] | Sequence[str] = (),
@@ -47,11 +47,36 @@ def sweep(
     progress: Callable[[int, int], None] = lambda done, points: None,
     **parameters: object,
 ) -> run.Sweep:
-    """Check a spec with every combination of parameter values.
+    """Check a spec once for each combination of some parameter values, and return a table of the verdicts.
 
-    ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``. Parameters can
-    also be keywords, as in ``sweep("gang", apps=[2, 3])``, unless an option has their name. A spec that is given as a
-    function is checked in this process. ``only`` names the properties that count, as in `check`.
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, or a function that returns a machine. A function is
+            checked in this process, one configuration after another.
+        grid: The values to combine, as in ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``.
+        only: The properties that decide each verdict, as a list or separated by commas.
+        backend: Where the checks run: ``"loky"`` for local processes, ``"ray"`` or ``"dask"``.
+        address: The address of a Ray or Dask cluster. By default, a local one is started.
+        workers: The number of local processes. By default, there is one for each core.
+        results: A file in which each verdict is saved. A later sweep reuses the verdicts in it.
+        symmetry: Count states as one if they differ only in the names of interchangeable elements, as in `check`.
+        max_states: Stop each check with UNKNOWN after this many states.
+        max_memory: Stop each check with UNKNOWN at this much memory, in bytes or as a text such as ``"4G"``.
+        time_limit: Stop each check with UNKNOWN after this many seconds.
+        csv: A CSV file for the table, with a column for each property.
+        plot: An SVG file for a picture of the verdicts and the numbers of states.
+        progress: A function that is called with the number of finished checks, and the number of all.
+        **parameters: Further entries of the grid, as in ``apps=[2, 3]``. Use ``grid`` for a parameter that has the name
+            of an option.
+
+    Returns:
+        A result that is true only if every verdict is HOLDS. Each of its ``points`` has the ``parameters``, the
+        ``verdict`` and the ``reason`` of one check, and ``worst`` is the worst of them. ``rows`` suits
+        ``pandas.DataFrame``.
+
+    Example:
+        >>> result = gangproof.sweep("reservation", quota=[2, 3], workers=1)
+        >>> [point.verdict for point in result.points]
+        ['vacuous', 'holds']
     """
     if isinstance(spec, Machine):
         raise UsageError(needs_a_function("a sweep", spec))
@@ -108,6 +133,6 @@ def _shrunk_tables(instance: Instance, grid: Grid, there: Machine) -> Iterator[D
         if shrunk := [sort for sort in single if usual.get(sort) == len(default)]:
             yield Diagnostic.note(
                 ResultCode.SHRUNK_TABLE,
-                f"each value of {name} is a whole table, so every point has only one {shrunk[0]}, and not "
-                f"{len(default)}. To give each element a range, use `check`",
+                f"a sweep takes each value of {name} as a whole list, so every configuration has only one "
+                f"{shrunk[0]}, and not {len(default)}. To give each entry of the list a range, use `check`",
             )

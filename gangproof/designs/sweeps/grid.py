@@ -47,7 +47,7 @@ def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
         more = [value_text(parameter.parse(each)) for part in parts for each in expanded(name, part)]
         values[name] = tuple(dict.fromkeys([*values.get(name, ()), *more]))
     if (count := math.prod(map(len, values.values()))) > MAX_POINTS:
-        raise ParameterError(f"the grid has {count:,} sets; the maximum is {MAX_POINTS:,}")
+        raise ParameterError(f"the grid has {count:,} configurations, but a sweep takes at most {MAX_POINTS:,}")
     return Grid(values)
 
 

@@ -113,9 +113,10 @@ def stuck_warning(stuck: Stuck) -> Diagnostic:
     states = "1 state" if stuck.states == 1 else f"{stuck.states:,} states"
     return Diagnostic(
         ResultCode.HIDDEN_DEADLOCK,
-        f"in {states} every enabled step changes nothing (the nearest after {in_steps(len(stuck.trace))}): "
-        "deadlock_free cannot see that nothing happens there; say with require() when an action may fire, and with "
-        "m.terminal where a run may end",
+        f"after {in_steps(len(stuck.trace))}, the system can reach a state in which every possible step changes "
+        f"nothing ({states} in all). That may hide a deadlock, because deadlock_free counts such steps. Add a "
+        "require() so that an action happens only if it has work to do, "
+        "or say with @m.terminal that a run may end there",
     )
 
 
@@ -124,8 +125,8 @@ def endless_warning(machine: Machine) -> Diagnostic:
     end = _expected_ends(machine)[0]
     return Diagnostic(
         ResultCode.HIDDEN_DEADLOCK,
-        f"no run reaches the terminal condition {end.name}, so steps that go on for ever may hide a "
-        f"deadlock. To see such a run, state the same condition with @m.possible. {HOW_TO_MARK}",
+        f"no run reaches {end.name}, which is where the spec says that runs end. Steps that go on for ever may hide "
+        f"a deadlock. To see such a run, state the same condition with @m.possible. {HOW_TO_MARK}",
         place=end.at,
     )
 
@@ -141,8 +142,9 @@ def lost_end_warning(machine: Machine, run: Trace | None) -> Diagnostic:
         when = "from one of the initial states"
     return Diagnostic(
         ResultCode.HIDDEN_DEADLOCK,
-        f"{when}, no run can reach the terminal condition {end.name}, so steps that go on for ever may hide "
-        f"a deadlock. To see the steps, state the same condition with @m.possible. {HOW_TO_MARK}",
+        f"{when}, the system can no longer reach {end.name}, which is where the spec says that runs end. "
+        "Steps that go on for ever may hide a deadlock. "
+        f"To see the steps, state the same condition with @m.possible. {HOW_TO_MARK}",
         place=end.at,
     )
 

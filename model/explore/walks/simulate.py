@@ -163,7 +163,7 @@ class _Verdicts:
         self._semantics: Final = Semantics(program.machine)
         self._shortener: Final = Shortener(program, native)
         walks = total.walks
-        self._walks: Final = "the only walk" if walks == 1 else f"{walks:,} walks"
+        self._walks: Final = "the only random run" if walks == 1 else f"{walks:,} random runs"
 
     def properties(self) -> tuple[PropertyVerdict, ...]:
         """The verdicts of the machine's properties, then of the built-in ones."""
@@ -181,8 +181,8 @@ class _Verdicts:
             event = Event(EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS, p.name)
             premises = [self._number(Event(EventKind.PREMISE, p.name, i)) for i in range(len(p.premises))]
             idle = any(number not in self._total.first for number in premises)
-            return self._universal(event, kind, "; its premise was never true" if idle else "")
-        return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, "random walks cannot check this property")
+            return self._universal(event, kind, ", but its condition was never true" if idle else "")
+        return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, "random runs cannot check this property")
 
     def _universal(self, event: Event, kind: str, suffix: str = "") -> PropertyVerdict:
         trace = self._trace(event)

@@ -104,7 +104,7 @@ class Decision:
             self._explorers_work += self._budget.spent - before
             self.cost_per_set = (self._budget.spent - before) / taken
             self.findings.is_complete = self._left == 0
-            self._budget.tell(f"{self._box.count - self._left:,} of {self._box.count:,} sets of values")
+            self._budget.tell(f"{self._box.count - self._left:,} of {self._box.count:,} configurations")
 
     @property
     def _has_fault(self) -> bool:

@@ -157,7 +157,7 @@ class StateGraph:
         self._note(DEADLOCK, state, ~enabled & ~self.where(program.terminal, state))
         self._note_violations(program.state_events, state, ~self.none)
         if len(self.successors) % 64 == 0:
-            self._budget.tell(f"{len(self.successors):,} states of many sets at once")
+            self._budget.tell(f"{len(self.successors):,} states of many configurations")
         return edges
 
     def _steps(self, state: int, instance: LoweredInstance, guard: Sets) -> Iterator[Edge]:

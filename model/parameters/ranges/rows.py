@@ -39,13 +39,13 @@ def rows_of[FactT: Hashable](
         if (again := built(build, values)) is None or describe(again) != describe(machine):
             raise UsageError("the spec has changed since this result was computed; compute it again, then call rows()")
     if slip := next((text for _, _, machine in checked for text in machine.warnings), None):
-        warnings.warn(f"these rows are for the spec as it is written, which has a likely slip: {slip}", stacklevel=3)
+        warnings.warn(f"these rows are for the spec as it is written, which has a likely mistake: {slip}", stacklevel=3)
     census.budget.deadline = Deadline(time_limit)
     sample = _Sample(census.survey.accepted)
     if ended_by := census.take(sample):
-        warnings.warn(f"these rows are not all sets, and no uniform sample: {ended_by}", stacklevel=3)
+        warnings.warn(f"these rows are neither all configurations nor a uniform sample: {ended_by}", stacklevel=3)
     elif sample.seen > MAX_ROWS:
-        warnings.warn(f"these {MAX_ROWS:,} rows are a uniform sample of {sample.seen:,} sets", stacklevel=3)
+        warnings.warn(f"these {MAX_ROWS:,} rows are a uniform sample of {sample.seen:,} configurations", stacklevel=3)
     columns_once = functools.cache(columns)
     in_order = sorted(sample.kept, key=lambda row: [_as_tuple(value) for value in row[0].values()])
     return [{**point, **columns_once(facts)} for point, facts in in_order]

@@ -121,7 +121,7 @@ class SymbolicSearch:
             yield name, graph.union(graph.unable_to_reach(goal))
         fairness = Fairness(graph, program.machine)
         for name in dict.fromkeys(claim.property.name for claim in program.live):
-            self._budget.tell(f"checking {name} in {len(graph.reached):,} states of many sets at once")
+            self._budget.tell(f"checking {name} in {len(graph.reached):,} states of many configurations")
             claims = (claim for claim in program.live if claim.property.name == name)
             by_claim = {(name, claim.shown): graph.union(fairness.failing_runs(claim).starts) for claim in claims}
             self.violating_claims.update(by_claim)

@@ -38,7 +38,7 @@ class WhyNotView(_View):
 
     def _document(self) -> Iterator[Block]:
         facts = [Fact(depth + 1, text) for depth, text in self.reasons]
-        yield Lines([f"{self.headline} by" if facts else f"{self.headline}.", Facts(facts)])
+        yield Lines([f"{self.headline}, because:" if facts else f"{self.headline}.", Facts(facts)])
 
 
 @dataclass(frozen=True)
@@ -55,5 +55,5 @@ class RunView(_View):
         first, later = self.enabled[:_MAX_LISTED], self.enabled[_MAX_LISTED:]
         listed = (", ".join(first) or "nothing") + (f" and {len(later)} more" if later else "")
         violated = Labelled("Violated", ", ".join(self.violated)) if self.violated else ""
-        yield Lines([violated, Labelled("Enabled", listed)])
-        yield Details("The other enabled steps", lambda: [", ".join(later)])
+        yield Lines([violated, Labelled("Can happen next", listed)])
+        yield Details("The other steps that can happen", lambda: [", ".join(later)])

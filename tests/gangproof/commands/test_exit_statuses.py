@@ -65,7 +65,7 @@ def test_check_of_a_users_spec(capsys: pytest.CaptureFixture[str], toy: str) -> 
 def test_check_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     assert run(["check", toy, "leak=true"]) == 1
     text = capsys.readouterr().out
-    assert "VIOLATED: slots_suffice. Step 2 " in text.replace("\n ", "")
+    assert re.search(r"VIOLATED: slots_suffice\b.* in step 2 ", " ".join(text.split()))
     assert max(len(line) for line in text.splitlines() if "/" not in line) <= 80
 
 
@@ -87,7 +87,7 @@ def test_a_built_in_property_can_be_shown(capsys: pytest.CaptureFixture[str], to
     assert run(["check", toy, "jobs=1", "slots=0", "--property", "deadlock_free"]) == 1
     assert "VIOLATED: deadlock_free" in capsys.readouterr().out
     assert run(["check", toy, "--property", "values_in_range"]) == 0
-    assert "values_in_range: there is no trace" in capsys.readouterr().out
+    assert "There is no run to show for values_in_range" in capsys.readouterr().out
 
 
 def test_a_goal_that_is_never_reached_is_reported(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -96,7 +96,7 @@ def test_a_goal_that_is_never_reached_is_reported(capsys: pytest.CaptureFixture[
     spec.write_text(TOY.replace("    return m", goal + "    return m"))
     assert run(["check", f"{spec}:toy"]) == 4
     text = capsys.readouterr().out
-    assert "VACUOUS: never reached: all_run." in text
+    assert "VACUOUS: all_run describes a situation" in text
     assert "says nothing" not in text
 
 
@@ -130,7 +130,10 @@ def test_a_goal_that_is_never_reached_is_reported(capsys: pytest.CaptureFixture[
         (["explain", "gang", "--action", "allocate(app1)"], "takes (a, n)"),
         (["explain", "gang", "--action", "submit(app1)", "--step", "3"], "--step needs"),
         (["explain", "gang", "--action", "submit(app1)", "--property", "nonsense"], "nonsense"),
-        (["explain", "gang", "--action", "submit(app1)", "--property", "node_capacity"], "node_capacity has no trace"),
+        (
+            ["explain", "gang", "--action", "submit(app1)", "--property", "node_capacity"],
+            "no run to examine for node_capacity",
+        ),
         (["explain", "gang", "--state", "state[app1] == NEW", "--property", "node_capacity"], "combined with --state"),
         (
             ["explain", "gang", "--state", "state[app1] == PENDING", "--action", "submit(app1)", "--step", "9"],

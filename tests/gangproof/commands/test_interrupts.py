@@ -116,7 +116,7 @@ def test_a_signal_leaves_a_checkpoint(tmp_path: Path, number: signal.Signals) ->
     assert 0 < found["distinct_states"] < 8_180_824
     size = mark.stat().st_size
     command = f"gangproof check {' '.join(LARGE)} --checkpoint-every 0.05 --json --resume mark"
-    assert err == f"checkpoint of {size:,} bytes: mark\nto resume: {command}\n"
+    assert err == f"The search was saved in mark ({size:,} bytes).\nto resume: {command}\n"
     assert [p.name for p in tmp_path.iterdir()] == ["mark"]
 
 
@@ -143,7 +143,7 @@ def test_the_default_checkpoint_is_in_the_working_directory_and_resumes(tmp_path
     process.send_signal(signal.SIGINT)
     out, err = process.communicate(timeout=60)
     assert process.returncode == 3
-    assert "UNKNOWN: interrupted" in out
+    assert "UNKNOWN: the check ended before it was complete (interrupted)" in out
     assert all(len(line) <= 80 for line in out.splitlines())
     (name,) = (p.name for p in tmp_path.glob("gang-*.checkpoint"))
     assert err.endswith(f"to resume: gangproof check spec.py:large --resume {name}\n")

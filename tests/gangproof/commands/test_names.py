@@ -112,7 +112,7 @@ def test_one_public_function_needs_no_name(tmp_path):
     file.write_text("from specs.gang import gang\ndef _apps(): return 1\ndef pool(): return gang(apps=_apps())\n")
     assert digest(load_spec(str(file))) == digest(built("gang apps=1"))
     file.write_text(file.read_text().replace("_apps", "apps"))
-    with pytest.raises(SpecLoadError, match="say which function"):
+    with pytest.raises(SpecLoadError, match="has several specs"):
         load_spec(str(file))
 
 

@@ -97,7 +97,7 @@ def test_it_means_the_same_as_a_raise_in_the_source(folder, pool, rule):
     sets = [{"size": (a, b), "quota": quota} for a, b, quota in itertools.product((1, 2, 3), (1, 2, 3), (1, 2, 3, 4))]
     left = [values for values in sets if eval(rule, dict(values))]  # noqa: S307
     if not left:
-        with pytest.raises(UserError, match="no set"):
+        with pytest.raises(UserError, match="no configuration"):
             _summary(pool, assume=rule)
         return
     found = _summary(pool, assume=rule)
@@ -157,19 +157,19 @@ def test_a_table_may_be_compared_with_a_tuple_and_its_name_may_be_shadowed(pool,
         ("quota >", "no Python expression"),
         ("quota.real > 1", "cannot have quota.real"),
         ("int(quota) > 1", "cannot have int"),
-        ("size <= quota", "size is a tuple"),
-        ("size >= size", "size is a tuple"),
-        ("size != quota + 1", "size is a tuple"),
-        ("size not in (1, 2)", "size is a tuple"),
-        ("max(2 * size) <= quota", "size is a tuple"),
-        ("quota > 1 and size", "size is a tuple"),
-        ("size[:1] <= quota", "size is a tuple"),
-        ("size != quota", "size is a tuple"),
+        ("size <= quota", "size is always a tuple"),
+        ("size >= size", "size is always a tuple"),
+        ("size != quota + 1", "size is always a tuple"),
+        ("size not in (1, 2)", "size is always a tuple"),
+        ("max(2 * size) <= quota", "size is always a tuple"),
+        ("quota > 1 and size", "size is always a tuple"),
+        ("size[:1] <= quota", "size is always a tuple"),
+        ("size != quota", "size is always a tuple"),
         ("(s < 2 for s in size)", "no condition"),
         ("[quota > 2, jobs < 3]", "no condition"),
         ("6 // (quota - 2) > 0", "with quota=2: ZeroDivisionError"),
         ("size[2] > 0", "IndexError"),
-        ("quota > 9 > quota", "no set"),
+        ("quota > 9 > quota", "no configuration"),
     ],
 )
 @pytest.mark.parametrize("how", ["check size=1..3 quota=1..4", "check --draws 30", "prove --any"])

@@ -34,5 +34,5 @@ def only_the_last_job_waits() -> Machine:
 
 def test_the_call_that_only_a_decision_stops_is_explained():
     text = str(gangproof.check(only_the_last_job_waits, only=["some_job_can_start"]))
-    assert "start(job7) is blocked" in text
-    assert "start(job1) is blocked" not in text
+    assert "start(job7) cannot happen" in text
+    assert "start(job1) cannot happen" not in text

@@ -42,7 +42,7 @@ def pool(most: int = 2, has_shortcut: bool = False) -> Machine:
 def test_a_comment_names_no_option_but_in_the_command_that_repeats_it(most):
     for result in (gangproof.check(pool, most=most), gangproof.diff(pool, old_parameters={"most": 1}, most=most)):
         assert OPTION.search(str(result))
-        assert not OPTION.search(result.markdown().partition("To repeat it")[0])
+        assert not OPTION.search(result.markdown().partition("To repeat ")[0])
 
 
 def test_a_comment_has_one_run_and_no_long_formula():

@@ -24,7 +24,7 @@ def test_few_values_never_taken_are_all_shown() -> None:
 def test_many_values_never_taken_are_cut() -> None:
     text = text_of(Unseen((), (odd("x", 4_000), odd("y", 11)), (), None))
     assert text == (
-        "Values never taken: x = 1, 3, 5, 7, 9, 11, 13, 15, 17, 19, and 3,990 more (see --json); "
+        "Values that never occur: x = 1, 3, 5, 7, 9, 11, 13, 15, 17, 19, and 3,990 more (see --json); "
         "y = 1, 3, 5, 7, 9, 11, 13, 15, 17, 19, and 1 more (see --json)."
     )
     many = text_of(Unseen((), (*(odd(f"x{i}", 1) for i in range(12)), Taken("all", "range", 2, 2, ())), (), None))

@@ -232,14 +232,14 @@ def test_small_values_are_not_covered_if_a_search_loses_a_set(edited, monkeypatc
 def test_small_values_name_a_given_number_but_no_given_size(edited):
     result = gangproof.check(edited(), draws=10, jobs=3, quota=5)
     assert result.draws.small_values.fixed == {"quota": 5}
-    assert "quota=5 unchanged" in headline(result)
+    assert "quota=5" in headline(result).partition(", with ")[2]
 
 
 def test_small_values_name_a_switch_that_only_the_samples_flip(edited):
     switch = ("quota: int = 4", "quota: int = 4, old: bool = False")
     result = gangproof.check(edited(switch, (GATE, f"{GATE}, need[j] >= (0 if old else -1)")), draws=10)
     assert result.draws.small_values.fixed == {"old": False}
-    assert "old=false unchanged" in headline(result)
+    assert "old=false" in headline(result).partition(", with ")[2]
 
 
 def test_small_values_name_a_derived_default(edited):
@@ -252,14 +252,14 @@ def roomy(**sizes) -> Machine:
     spec = edited(ONE_SIZE, ("    return m\n", f"    return m\n{variation}"))
     result = gangproof.check(f"{spec}:roomy", draws=10)
     assert (list(result.draws.small_values.ranges), result.draws.small_values.derived) == (["size"], ("quota",))
-    assert "quota derived" in headline(result)
+    assert "computed quota from the other" in " ".join(str(result).split())
 
 
 def test_small_values_name_a_table_whose_elements_share_a_value(edited):
     rows = "size if isinstance(size, int) else [size[3 * j + 2] for j in range(jobs)]"
     check = "    if not isinstance(size, int) and len(size) != 3 * jobs:\n        raise ValueError\n"
     spec = edited(("    need = ", f"{check}    need = "), ("Job, size)", f"Job, {rows})"))
-    assert "one value of size" in headline(gangproof.check(spec, draws=10))
+    assert "For size, only single values" in " ".join(str(gangproof.check(spec, draws=10)).split())
 
 
 RARE = "(need[j] == 2) & (sum_(need[k] for k in Job) == 15) & (sum_(pods[k] for k in Job) == 1) & (quota == 2)"

@@ -84,7 +84,7 @@ def test_the_answer_names_the_step_after_which_no_run_ends():
     result = gangproof.check(wrong, quota=3)
     (warning,) = hidden_deadlocks(result.warnings)
     assert result.outcome == "unknown"
-    assert "after 1 step, ending with pause, no run can reach the terminal condition all_done" in warning
+    assert "after 1 step, ending with pause, the system can no longer reach all_done" in warning
 
 
 @pytest.mark.extended

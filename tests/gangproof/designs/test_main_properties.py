@@ -100,7 +100,8 @@ def test_print_and_the_view_of_a_check_agree(options):
     result = gangproof.check(launcher, **options)
     for text in forms(result):
         assert verdict_text.finding_text(result) in text
-        assert result.main_verdicts[0].sentence in text
+        # An answer without a verdict on the properties names only its cause.
+        assert (result.main_verdicts[0].sentence in text) == (result.outcome in (Outcome.HOLDS, Outcome.VIOLATED))
 
 
 @pytest.mark.extended

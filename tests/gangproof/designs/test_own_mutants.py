@@ -66,8 +66,8 @@ def asked(capfd: pytest.CaptureFixture[str]) -> Asked:
 def test_a_caught_fault_and_one_that_survives(tmp_path: Path, asked: Asked) -> None:
     code, text = asked(written(tmp_path, "MUTANTS = (TWO, TWICE)"))
     assert code == 1
-    assert "1 of 2 mutants are caught" in text
-    assert "SURVIVE: twice" in text
+    assert "The properties catch 1 of 2 mutants" in text
+    assert "they are not caught: twice" in " ".join(text.split())
     assert asked(written(tmp_path, "MUTANTS = [TWO]"))[0] == 0
 
 
@@ -81,7 +81,7 @@ def test_they_are_cases_for_pytest(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("end", "message"),
     [
-        ("", "mine.py: no MUTANTS"),
+        ("", "mine.py lists no mutants"),
         ("MUTANTS = TWO", "mine.py: MUTANTS must be a tuple of specs.mutant.Mutant, not Mutant"),
         ("MUTANTS = (TWO, 7)", "mine.py: MUTANTS[1] is of type int: expected a specs.mutant.Mutant"),
         ("MUTANTS = (TWO, TWO)", "mine.py: MUTANTS has two entries named 'two'"),

@@ -357,7 +357,7 @@ def test_a_goal_is_not_said_to_be_reached_in_every_set():
         def goal():
             return count == parts * amount
 
-    assert "goal can happen in some sets" in " ".join(str(check_counter(declare)).split())
+    assert "goal can happen in some configurations" in " ".join(str(check_counter(declare)).split())
 
 
 def test_a_default_that_follows_a_range_is_not_given_as_one_value():

@@ -114,7 +114,7 @@ def test_an_excuse_in_one_scope_does_not_hide_vacuity_in_another():
 
 
 def test_a_plain_holds_names_the_option():
-    assert "--draws" in str(gangproof.check(pool, capacity=4)).splitlines()[-1]
+    assert "--draws" in str(gangproof.check(pool, capacity=4)).rpartition("\n\n")[2]
     assert "--scopes" not in str(gangproof.check(pool, scopes=True))
 
 
@@ -158,7 +158,11 @@ def takes_no_sizes() -> Machine:
 
 @pytest.mark.parametrize(
     ("spec", "cause"),
-    [(ignores_sizes, "does not pass capacity"), (takes_no_sizes, r"\*\*sizes"), ("coscheduling", "no scopes")],
+    [
+        (ignores_sizes, "does not pass capacity"),
+        (takes_no_sizes, r"\*\*sizes"),
+        ("coscheduling", "declares no configurations"),
+    ],
 )
 def test_scopes_that_cannot_be_checked_are_an_error(spec, cause):
     with pytest.raises(UserError, match=cause):

@@ -12,19 +12,19 @@ pytestmark = pytest.mark.extended
 
 
 def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) -> None:
-    assert run(["slice", "volcano", "capacity=3"]) == 0
+    assert run(["slice", "volcano", "capacity=3", "--verbose"]) == 0
     text = capsys.readouterr().out
-    assert text.startswith(
-        "HOLDS: volcano refines volcano_slice queues=2 jobs=2 size=3 minimum=2 capacity=3\n  drains=0\n"
-    )
+    flat = " ".join(text.split())
+    assert flat.startswith("HOLDS: volcano behaves like")
+    assert "volcano_slice queues=2 jobs=2 size=3 minimum=2 capacity=3 drains=0." in flat
     states, seen, steps, stutters = documented_refinement("volcano", "capacity=3")
-    counts = f"All {steps} steps compared; {stutters} leave the slice unchanged. {states} states, {seen} for the slice."
-    assert counts in " ".join(text.split())
+    assert f"all {steps} steps in the {states} states" in flat
+    assert f"{stutters} steps leave the slice unchanged. The slice has {seen} states." in flat
     assert re.search(r"^pop_job +pop_job$", text, re.MULTILINE)
     assert re.search(r"^tried +a job may be popped any number of times$", text, re.MULTILINE)
     assert run(["slice", "volcano", "edition=current", "bind_failures=1"]) == 1
     text = capsys.readouterr().out
-    assert text.startswith("VIOLATED: volcano does not refine volcano_slice queues=2")
+    assert text.startswith("VIOLATED: volcano can do something")
     assert "\n    turn[queue2, job2]: true -> false\n" in text
 
 

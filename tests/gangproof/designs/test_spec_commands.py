@@ -1,6 +1,7 @@
 """The command line on specs: traces, explain, export, simulate, mutants."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -77,12 +78,12 @@ def test_explain_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> 
     asked = ["--property", "no_starving_gangs", "--action", "allocate_placeholder(app1, node1)"]
     assert run(["explain", "yunikorn", "edition=design", "queues=two_leaves", *asked]) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert "is blocked after step 6" in lines[0]
-    assert "= 5 > 4" in " ".join(lines)
+    assert "cannot happen after step 6" in lines[0]
+    assert "= 5, which is more than quota = 4" in " ".join(" ".join(lines).split())
     assert max(map(len, lines)) <= 80
     assert run(["explain", "gang", "--state", "state[app1] == KILLED"]) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0] == "REACHED after 3 steps: state[app1] == KILLED"
+    assert lines[0].startswith("REACHED: state[app1] == KILLED becomes true after 3 steps.")
     assert max(map(len, lines)) <= 80
 
 
@@ -109,7 +110,7 @@ def test_check_with_mutants(capsys: pytest.CaptureFixture[str], toy: str) -> Non
     assert (status, parsed["verdict"], parsed["vacuity"]["unbroken"]) == (4, "vacuous", ["slots_suffice"])
     assert run(["check", toy, "slots=2", "--vacuity"]) == 4
     text = capsys.readouterr().out
-    assert "VACUOUS: checks nothing: slots_suffice." in text
+    assert "VACUOUS: slots_suffice was not put to the test: it checks nothing" in text
     assert "No mutant violates: slots_suffice." in text
     assert max(len(line) for line in text.splitlines() if "/" not in line) <= 80
     status, parsed, _ = answer(capsys, "check", toy, "--vacuity", "--time-limit", "0.000001")
@@ -125,9 +126,9 @@ def test_coverage_of_a_spec_that_does_little(capsys: pytest.CaptureFixture[str],
     assert coverage["values"][0]["never"] == ["true"]
     assert run(["check", toy, "jobs=1", "slots=0", "--verbose"]) == 1
     text = capsys.readouterr().out
-    assert "start never fired, in 1 state." in text
+    assert "start never happens. Of 1 attempt," in text
     assert "Never true: running[j]." in text
-    assert "Values never taken: running = true." in text
+    assert "Values that never occur: running = true." in text
 
 
 def test_simulate_never_says_that_it_holds(capsys: pytest.CaptureFixture[str]) -> None:
@@ -159,10 +160,11 @@ def test_simulate_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) ->
     assert run(["simulate", "yunikorn", "edition=design", "queues=two_leaves"]) == 1
     text = capsys.readouterr().out
     assert max(map(len, text.splitlines())) <= 80
-    assert "there may be a shorter one" in text
-    assert "random walks cannot check this property" in " ".join(text.split())
+    assert "a shorter one may exist" in text
     assert run(["simulate", "gang", "--walks", "1", "--property", "every_app_finishes"]) == 3
-    assert "no violation in 1 walk, seed 0" in capsys.readouterr().out.replace("\n  ", " ")
+    assert "no violation was found in 1 random run " in capsys.readouterr().out
+    assert run(["simulate", "reservation", "--walks", "1"]) == 3
+    assert "Random runs cannot check what must happen in the end" in capsys.readouterr().out
 
 
 def test_the_property_that_is_asked_for_has_its_trace_in_json(capsys: pytest.CaptureFixture[str]) -> None:
@@ -179,7 +181,9 @@ def test_explaining_at_a_property_whose_budget_ran_out_is_unknown(capsys: pytest
     asked = ["explain", "yunikorn", "edition=design", "queues=two_leaves", "--property", "no_starving_gangs"]
     asked += ["--action", "submit(app1)", "--max-states", "10"]
     assert run(asked) == 3
-    assert capsys.readouterr().out.startswith("UNKNOWN: no_starving_gangs: state budget of 10 ran out")
+    assert re.match(
+        r"UNKNOWN: .*no_starving_gangs.*state budget of 10 ran out", " ".join(capsys.readouterr().out.split())
+    )
     assert run([*asked, "--json"]) == 3
     answer = json.loads(capsys.readouterr().out)
     validator("explain").validate(answer)
@@ -281,7 +285,7 @@ def test_a_mutant_that_survives_and_one_that_is_undecided(
     out = " ".join(capsys.readouterr().out.split())
     assert "SURVIVES: node_capacity holds with the fault" in out
     assert run(["mutants", "gang", "--time-limit", "1e-9"]) == 3
-    assert "UNKNOWN: tame" in capsys.readouterr().out
+    assert "a limit was reached: tame" in " ".join(capsys.readouterr().out.split())
 
 
 @pytest.mark.parametrize(
@@ -327,9 +331,9 @@ def loose(top: int = 3, idle: bool = False):
     ("given", "strict", "said"),
     [
         ((), 0, "HOLDS"),
-        (("top=2",), 4, "VACUOUS: values never taken of x."),
-        (("idle=true",), 4, "VACUOUS: steps that change nothing by rest."),
-        (("top=2", "idle=true"), 4, "VACUOUS: values never taken of x; steps that change nothing by rest."),
+        (("top=2",), 4, "but some declared values of x never occur."),
+        (("idle=true",), 4, "but some steps of rest change nothing."),
+        (("top=2", "idle=true"), 4, "of x never occur and some steps of rest change nothing."),
     ],
 )
 def test_strict_makes_unused_parts_vacuous(
@@ -365,7 +369,7 @@ def test_prove_finds_a_violation_and_its_shortest_trace(capsys: pytest.CaptureFi
     assert (status, parsed["verdict"], parsed["trace_property"]) == (1, "violated", "slots_suffice")
     assert [row["action"] for row in parsed["trace"]] == [None, "start", "start"]
     assert run(["prove", toy, "leak=true", "--only", "slots_suffice"]) == 1
-    assert "slots_suffice. Step 2 " in capsys.readouterr().out
+    assert "breaks the property in step 2 " in " ".join(capsys.readouterr().out.split())
 
 
 def test_prove_without_time_is_unknown(capsys: pytest.CaptureFixture[str]) -> None:

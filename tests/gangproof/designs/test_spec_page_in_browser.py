@@ -124,7 +124,7 @@ def test_the_page_of_a_difference_fits_a_phone_and_needs_no_script(visit, tmp_pa
     page = visit(tmp_path / "page.html", java_script_enabled=False)
     assert page.locator("img").count() == 0
     first = page.locator(".player").first
-    assert "= 5 > 4" in first.locator(".evidence").text_content()
+    assert "= 5, which is more than" in first.locator(".evidence").text_content()
     assert first.locator(".steps .call").all_text_contents()[1:] == [s.call for s in found["quota"].new.trace.steps]
     assert first.locator(".quantity td").all_text_contents() == list("012345")
     assert first.locator(".controls").is_hidden()

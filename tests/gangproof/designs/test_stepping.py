@@ -37,7 +37,7 @@ def test_a_counterexample_is_followed_in_the_spec_and_in_its_repair():
     before = gangproof.run("gang", found.trace, step=-1)
     assert before.violated == ()
     assert [each.part.text for each in before.why_not(found.trace.steps[-1].call).failing] == ["total() < 3"]
-    with pytest.raises(UserError, match=f"step {len(found.trace)}: allocate.* is blocked"):
+    with pytest.raises(UserError, match=f"step {len(found.trace)}: allocate.* cannot happen"):
         gangproof.run("gang", found)
 
 
@@ -140,7 +140,7 @@ def test_the_views_show_the_result_and_escape_the_specs_text(spec):
     run = gangproof.run(spec).do("start", "job1")
     assert "&lt;b&gt;Starts" in gangproof.show(spec)._repr_html_()
     assert "stop(job1)" in run._repr_html_()
-    assert "1 &gt;= 1" in run.why_not("start", "job2")._repr_html_()
+    assert "= 1, which is not less than slots = 1" in run.why_not("start", "job2")._repr_html_()
     assert "the change breaks alone" in gangproof.diff(new)._repr_html_()
 
 

@@ -1,5 +1,7 @@
 """An answer follows a blocked step to its cause, and for a variation it is about the change."""
 
+import re
+
 import pytest
 
 import gangproof
@@ -56,8 +58,8 @@ def reclaiming() -> Machine:
 
 def test_a_blocked_cycle_says_why_each_victim_is_spared():
     for text in (told(reclaiming, "deadlock_free"), flat(gangproof.run(reclaiming).why_not("reclaim", "job3"))):
-        assert "for job1: nothing changes given protected[job1] is true" in text
-        assert "for job2: nothing changes size[job2] = 2 <= 2 = guarantee[job2]" in text
+        assert "for job1: nothing changes because protected[job1] is true" in text
+        assert "for job2: nothing changes because size[job2] = 2, which is not more than guarantee[job2] = 2" in text
 
 
 def counting(limit: int = 4) -> Machine:
@@ -96,21 +98,23 @@ def counting(limit: int = 4) -> Machine:
 
 
 OBSTACLE = (
-    "has_room: counted() + size[job2] = 5 > 4 = limit "
-    "counted() = 4: 2 for size[job1] as admitted[job1], 2 for size[job1] as bound[job1]"
+    "not has_room: counted() + size[job2] = 5, which is more than limit = 4 "
+    "counted() = 4, made up of 2 for size[job1] as admitted[job1], 2 for size[job1] as bound[job1]"
 )
 
 
 def test_an_earlier_timeout_names_the_limit_and_the_job_that_counts_twice():
-    assert f"since admit(job2) is blocked by {OBSTACLE} 2 report(job2)" in told(counting, "nothing_is_reported")
+    assert f"meanwhile, admit(job2) cannot happen, because: {OBSTACLE} 2 report(job2)" in told(
+        counting, "nothing_is_reported"
+    )
 
 
 def test_every_command_words_a_blocked_guard_alike(capsys):
     spec = f"{__file__}:counting"
-    assert f"admit(job2) is blocked by {OBSTACLE}" in flat(gangproof.run(counting).why_not("admit", "job2"))
+    assert f"admit(job2) cannot happen, because: {OBSTACLE}" in flat(gangproof.run(counting).why_not("admit", "job2"))
     for words in (["explain", spec, "--action", "admit(job2)"], ["diff", spec, spec, "--old", "limit=5"]):
         command(words)
-        assert OBSTACLE in flat(capsys.readouterr().out).rpartition("is blocked")[2], words[0]
+        assert OBSTACLE in flat(capsys.readouterr().out).rpartition("admit(job2) ")[2], words[0]
 
 
 def flipping(can_stop: bool = False) -> Machine:
@@ -135,8 +139,8 @@ def flipping(can_stop: bool = False) -> Machine:
 
 
 def test_a_loop_is_forced_only_if_no_step_leaves_it():
-    assert "The loop is forced" in told(flipping, "ends", can_stop=False)
-    assert "not forced: stop() could leave it" in told(flipping, "ends", can_stop=True)
+    assert "No step can leave the loop." in told(flipping, "ends", can_stop=False)
+    assert "stop() could leave the loop" in told(flipping, "ends", can_stop=True)
 
 
 def ladder(length: int = 60) -> Machine:
@@ -180,7 +184,7 @@ def test_a_fold_keeps_the_step_in_which_a_dropped_write_matters():
 
 def test_a_dropped_guard_says_that_it_would_have_blocked_the_step():
     text = told(gangproof.vary(ladder).drop_guard("odd", "below_top"), "stays_below")
-    assert "it would be blocked by below_top: place = 59 >= 59 = length - 1" in text
+    assert "could not happen, because: not below_top: place = 59, which is not less than length - 1 = 59" in text
 
 
 def test_a_fold_keeps_a_new_step_and_a_loop_shows_one_without_effect():
@@ -205,7 +209,9 @@ def test_a_fold_keeps_a_new_step_and_a_loop_shows_one_without_effect():
     row = rows_of(new, "is_repaid")[6]
     assert row.title == "borrow() [new]"
     assert row.notes[-1].text == "debt += place - 2, which is 3"
-    assert "repay() [new] can happen, but changes nothing: debt = 3 > 2" in told(new, "is_repaid")
+    assert "repay() [new] can happen, but changes nothing: because debt = 3, which is more than 2" in told(
+        new, "is_repaid"
+    )
 
 
 def test_of_a_replaced_helper_only_the_added_condition_is_marked():
@@ -228,8 +234,8 @@ def test_a_design_rule_is_quoted_only_for_the_unchanged_design():
 @pytest.mark.extended
 def test_a_proof_for_any_size_has_the_headline_of_check():
     new = f"{__file__}:crowd"
-    assert "VIOLATED: nobody_runs. Step 1 breaks it" in flat(gangproof.check(new))
-    assert "VIOLATED: nobody_runs. Step 1 breaks it" in flat(gangproof.prove(new, any_size=True))
+    assert re.search(r"VIOLATED: nobody_runs\b.* in step 1 ", flat(gangproof.check(new)))
+    assert re.search(r"VIOLATED: nobody_runs\b.* in step 1 ", flat(gangproof.prove(new, any_size=True)))
 
 
 def crowd(jobs: int = 2) -> Machine:
@@ -296,7 +302,7 @@ def retrying(uses_when: bool = True) -> Machine:
 def test_a_step_without_effect_shows_the_false_condition_and_the_write_behind_it(name, uses_when):
     text = told(retrying, name, uses_when=uses_when)
     assert "it would set sent = 1 only if not seen" in text
-    assert "given seen is true" in text or not uses_when
+    assert "because seen is true" in text or not uses_when
 
 
 class Queue(Sort):
@@ -327,7 +333,7 @@ def queued(least: int = 1) -> Machine:
 def test_a_sum_of_one_term_and_a_difference_read_plainly():
     text = flat(gangproof.run(queued).why_not("evict", "job1").reasons)
     assert "= 2, from size[job1]" in text
-    assert "spare() = -1: 2, minus 2 for size[job1], minus 1 for size[job2]" in text
+    assert "spare() = -1, made up of 2, minus 2 for size[job1], minus 1 for size[job2]" in text
     assert "-2 for" not in text
 
 
@@ -343,8 +349,8 @@ def test_an_expanded_helper_shows_its_argument_and_that_text_selects_the_guard(c
 
 def test_a_false_guard_is_quoted_with_the_values_of_its_parameters():
     text = flat(gangproof.explain(counting, action="admit(job2)"))
-    assert "= 5 > 4 = limit" in text
-    assert "requires has_room: counted() + size[job2] <= 4)" in text
+    assert "= 5, which is more than limit = 4" in text
+    assert "is has_room: counted() + size[job2] <= 4)" in text
 
 
 def circling(escape_from: int = 1) -> Machine:
@@ -388,7 +394,7 @@ def circling(escape_from: int = 1) -> Machine:
     ],
 )
 def test_a_loop_is_not_forced_if_a_step_among_its_states_avoids_the_event(name, escape_from, is_forced):
-    expected = "The loop is forced" if is_forced else "not forced: finish() could leave it."
+    expected = "No step can leave the loop." if is_forced else "finish() could leave the loop"
     assert expected in told(circling, name, escape_from=escape_from)
 
 
@@ -435,14 +441,16 @@ def giving_up() -> Machine:
 
 
 def test_the_blocked_call_has_the_arguments_that_enabled_was_given():
-    assert "preempt(job2, job1) is blocked by fits: size[job2] = 5" in told(giving_up, "large_jobs_can_preempt")
+    assert "preempt(job2, job1) cannot happen, because: not fits: size[job2] = 5" in told(
+        giving_up, "large_jobs_can_preempt"
+    )
     assert "preempt(job1" not in told(giving_up, "large_jobs_can_preempt_by_let")
 
 
 @pytest.mark.parametrize("name", ["nothing_fails", "something_can_run"])
 def test_a_step_that_does_not_lead_toward_the_goal_is_no_cause(name):
     text = told(giving_up, name)
-    assert "is blocked by fits" in text
+    assert "cannot happen, because: not fits" in text
     assert "log()" not in text
 
 

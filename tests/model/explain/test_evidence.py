@@ -72,14 +72,14 @@ def reasons(verdict):
 def test_the_values_that_violate_a_property():
     found = gangproof.check(slots)
     last = found["quota"].trace.last
-    terms = f"total() = 5: {last['pods[job1]']} for pods[job1], {last['pods[job2]']} for pods[job2]"
-    assert reasons(found["quota"]) == ["total() = 5 > 4", terms, "spare = 2"]
+    terms = f"total() = 5, made up of {last['pods[job1]']} for pods[job1], {last['pods[job2]']} for pods[job2]"
+    assert reasons(found["quota"]) == ["total() = 5, which is more than 4", terms, "spare = 2"]
     assert found["quota"].trace.evidence.quantities == (Quantity("total()", (0, 1, 2, 3, 4, 5), ">", "4", (4,) * 6),)
-    assert reasons(found["fair"])[0].endswith(": 2 > 1")
+    assert reasons(found["fair"])[0].endswith(": 2 is more than 1")
     assert "pods[job1]" in reasons(found["fair"])[0]
-    assert reasons(found["slow"])[0] == "after(total()) + total() = 7 > 6"
-    assert reasons(found["deadlock_free"])[0].endswith("total() = 5 >= 5 = most")
-    assert reasons(found["served"])[0].endswith("= 2 < 3")
+    assert reasons(found["slow"])[0] == "after(total()) + total() = 7, which is more than 6"
+    assert reasons(found["deadlock_free"])[0].endswith("total() = 5, which is not less than most = 5")
+    assert reasons(found["served"])[0].endswith("= 2, which is less than 3")
     assert pickle.loads(pickle.dumps(found["quota"])).trace.evidence == found["quota"].trace.evidence
 
 
@@ -90,11 +90,11 @@ def test_the_values_that_violate_a_property():
 def test_text_and_json_have_them(line, capsys):
     words = line.format(f"{HERE}:slots").split()
     assert command(words) == 1
-    assert "total() = 5 > 4" in capsys.readouterr().out
+    assert "total() = 5, which is more than 4" in capsys.readouterr().out
     assert command([*words, "--json"]) == 1
     answer = json.loads(capsys.readouterr().out)
     holder = next(each for each in answer["properties"] if each["name"] == "quota") if "edits" in answer else answer
-    assert holder["evidence"]["reasons"][0] == {"depth": 0, "text": "total() = 5 > 4"}
+    assert holder["evidence"]["reasons"][0] == {"depth": 0, "text": "total() = 5, which is more than 4"}
 
 
 def test_a_chart_names_the_actions_and_draws_the_quantity():
@@ -166,7 +166,7 @@ def test_a_run_evaluates_helpers_and_properties():
         False,
         False,
     ]
-    assert "total() = 5 > 4" in repr(end)
+    assert "total() = 5, which is more than 4" in repr(end)
     for question in (
         "latest()",
         "slow",
@@ -195,7 +195,7 @@ def test_a_reviewer_clicks_through_a_run():
     explorer.buttons.children[1].click()
     assert (explorer.run.state["pods[job2]"], explorer.buttons.children) == (1, ())
     explorer.why.value = "grow(job1)"
-    assert "total() = 1 &gt;= 1 = most" in explorer.answer.value
+    assert "total() = 1, which is not less than most = 1" in explorer.answer.value
     explorer.back.click()
     assert (len(explorer.run), explorer.answer.value) == (0, "")
 

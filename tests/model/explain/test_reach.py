@@ -81,7 +81,7 @@ def test_a_budget_that_runs_out_is_unknown() -> None:
     query = read_condition(machine, "sum(reals[a, n] for a in App for n in Node) > 7")
     found = nearest(machine, query, max_states=1000)
     assert found.outcome is Outcome.UNKNOWN
-    assert found.how.startswith("state budget of 1,000 ran out; no match in the 1,000 states")
+    assert found.how.startswith("state budget of 1,000 ran out after 1,000 states")
     assert nearest(machine, query).outcome is Outcome.VACUOUS
 
 

@@ -45,17 +45,28 @@ from model.strategies import live_machines, machines
 from specs.registry import mutants
 from tests.helpers.samples import example_count
 
-RELATIONS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge, "==": operator.eq}
-COMPARISON = re.compile(r"(?P<left>[^:]+?) = (?P<a>-?\d+) (?P<relation>[<>=]=?) (?P<b>-?\d+)(?: = (?P<right>.+))?")
+RELATIONS = {
+    "less than": operator.lt,
+    "at most": operator.le,
+    "not more than": operator.le,
+    "more than": operator.gt,
+    "at least": operator.ge,
+    "not less than": operator.ge,
+    "equal to": operator.eq,
+}
+COMPARISON = re.compile(
+    rf"(?:because )?(?P<left>[^:]+?) = (?P<a>-?\d+), which is (?P<relation>{'|'.join(RELATIONS)}) "
+    r"(?:(?P<right>.+) = )?(?P<b>-?\d+)"
+)
 SUM = re.compile(r"(?P<name>.+?) = (?P<total>-?\d+): (?P<summands>-?\d+ for .+)")
 SUMMAND = re.compile(r"(?:^|, )(-?\d+)(?: for (.+?))??(?=, -?\d+ for |, -?\d+$|$)")
-ORDER = re.compile(r"(\w+) goes before (\w+) by (\w+) \((\S+) against (\S+)\)")
+ORDER = re.compile(r"(?:because )?(\w+) goes before (\w+) by (\w+) \((\S+) against (\S+)\)")
 TRUTH = {"false": "0", "true": "1"}
 
 
 def as_signed_list(text):
     """Give the forms ``= 2, from x`` and ``minus 2 for x`` the shape that SUM reads."""
-    return re.sub(r" = (\d+), from ", r" = \1: \1 for ", text).replace(" minus ", " -")
+    return re.sub(r" = (\d+), from ", r" = \1: \1 for ", text).replace(", made up of ", ": ").replace(" minus ", " -")
 
 
 MIDWAY = ", midway through the step"
@@ -168,11 +179,13 @@ def test_each_number_is_that_of_its_pass(seed):
             told.append(title[1])
             current = passes[title[1]]
             assert title[2] == (f"runs[{title[1]}] = true" if current["starts"] else "nothing changes")
-        elif order := re.match(r"job(\d) goes before job(\d) by (?:rank \((\d) against (\d)\)|its number)", text):
+        elif order := re.match(
+            r"(?:because )?job(\d) goes before job(\d) by (?:rank \((\d) against (\d)\)|its number)", text
+        ):
             first, second = priority[int(order[1]) - 1], priority[int(order[2]) - 1]
             assert (order[3], order[4]) == ((str(first), str(second)) if first > second else (None, None))
             assert first > second or (first == second and order[1] < order[2])
-        elif skip := re.fullmatch(r"skips job(\d): size\[job\1\] = (\d) > 4 = largest", text):
+        elif skip := re.fullmatch(r"skips job(\d): size\[job\1\] = (\d), which is more than largest = 4", text):
             skipped.add(int(skip[1]) - 1)
             assert size[int(skip[1]) - 1] == int(skip[2])
         elif total := SUM.fullmatch(as_signed_list(text)):
@@ -233,7 +246,7 @@ def checked_comparisons(machine, **limits):
             if (total := SUM.fullmatch(as_signed_list(line.text))) and not line.text.endswith(("and more", "...")):
                 assert sum(int(amount) for amount, _ in SUMMAND.findall(total["summands"])) == int(total["total"])
             found = COMPARISON.fullmatch(re.sub(r", since step \d+$", "", line.text).rpartition(": ")[2])
-            if found is None or line.text.startswith(("afterwards", "now ")) or line.text.endswith(MIDWAY):
+            if found is None or line.text.startswith(("afterwards", "after these steps")) or line.text.endswith(MIDWAY):
                 continue
             printed = int(found["a"]), int(found["b"])
             assert RELATIONS[found["relation"]](*printed), line.text
@@ -349,17 +362,21 @@ def preemption(size: int = 3) -> Machine:
 
 
 @pytest.mark.parametrize(
-    ("size", "name", "fact"), [(4, "deadlock_free", "3 < 4 = size"), (3, "waits", "3 >= 3 = size")]
+    ("size", "name", "fact"),
+    [
+        (4, "deadlock_free", "not fits: free = 3, which is less than size = 4"),
+        (3, "waits", "because fits: free = 3, which is at least size = 3"),
+    ],
 )
 def test_a_value_within_a_step_does_not_pass_for_that_of_a_state(size, name, fact):
     checked_comparisons(gangproof.machine(preemption, size=size))
     story = story_of(preemption, name, size=size)
-    assert f"fits: free = {fact}{MIDWAY}" in [*notes(story), *ending(story).splitlines()]
+    assert f"{fact}{MIDWAY}" in [*notes(story), *ending(story).splitlines()]
 
 
 def test_the_constants_stand_above_the_run():
     text = str(gangproof.check(cycle))
-    assert text.index("size 3, rank 0, home queue1") < text.index("admit()")
+    assert text.index("size 3, rank 0, home queue1") < text.index("1  admit()")
     jobs, queues = story_of(cycle).constants
     assert (jobs.columns, jobs.rows[0]) == (("size", "rank", "home"), ("job1", ("3", "0", "queue1")))
     assert queues.rows == (("queue1, queue2", ("3",)),)
@@ -411,7 +428,7 @@ def gate(size: tuple[int, ...] = (37, 2), quota: int = 4, has_timeout: bool = Fa
 )
 def test_a_stuck_run_explains_the_job_that_may_not_wait(name, has_timeout):
     text = ending(story_of(gate, name, has_timeout=has_timeout))
-    assert "leaves_room: kept_for_others(job2) + size[job2] = 39 > 4 = quota" in text
+    assert "not leaves_room: kept_for_others(job2) + size[job2] = 39, which is more than quota = 4" in text
     assert "admit(job2)" in text
     assert "admit(job1)" not in text
 
@@ -462,16 +479,18 @@ def turns(size: tuple[int, ...] = (5, 3, 2), points: tuple[int, ...] = (80, 65, 
 
 def test_a_loop_has_its_orders_and_shares():
     told = notes(story_of(turns, "preemption_stops"))
-    assert "job1 goes before job2 by score (80 against 65)" in told
-    assert any(re.fullmatch(r"part\(job1\) = 5/6 > 1/[23] = part\(job[23]\)", text) for text in told)
+    assert "because job1 goes before job2 by score (80 against 65)" in told
+    assert any(
+        re.fullmatch(r"because part\(job1\) = 5/6, which is more than part\(job[23]\) = 1/[23]", text) for text in told
+    )
     assert "was_large(last)" in ending(story_of(turns, "large_jobs_stay"))
 
 
 def test_the_headline_belongs_to_the_trace_below_it(capsys):
-    for name, words in [("preemption_stops", "a loop of 2 steps"), ("large_jobs_stay", "Step 2")]:
+    for name, words in [("preemption_stops", "a loop of 2 steps"), ("large_jobs_stay", "in step 2")]:
         assert command(["check", f"{__file__}:turns", "--property", name]) == 1
         headline = " ".join(capsys.readouterr().out.partition("\n\n")[0].split())
-        assert f"VIOLATED: {name}." in headline
+        assert f"VIOLATED: {name} does not hold." in headline
         assert words in headline
 
 
@@ -515,7 +534,10 @@ def test_a_long_run_is_folded_and_loses_no_step(name):
 
 
 def test_every_route_tells_the_same_story(capsys, tmp_path):
-    spec, fact = f"{__file__}:gate", "leaves_room: kept_for_others(job2) + size[job2] = 39 > 4 = quota"
+    spec, fact = (
+        f"{__file__}:gate",
+        "not leaves_room: kept_for_others(job2) + size[job2] = 39, which is more than quota = 4",
+    )
     page, itf = tmp_path / "run.html", tmp_path / "run.json"
     for words in (
         ["check", spec, "--html", page, "--trace", itf, "--trace-format", "itf"],
@@ -528,10 +550,11 @@ def test_every_route_tells_the_same_story(capsys, tmp_path):
         assert fact in " ".join(capsys.readouterr().out.split()), words[0]
     command(["check", spec, "--json"])
     assert fact in [line["text"] for line in json.loads(capsys.readouterr().out)["evidence"]["story"]["ending"]]
-    with pytest.raises(AssertionError, match=re.escape(fact)):
+    with pytest.raises(AssertionError) as failure:
         assert_holds(gate)
+    assert fact in " ".join(str(failure.value).split())
     for html in (page.read_text(encoding="utf-8"), gangproof.check(gate)._repr_html_()):
-        assert fact.replace(">", "&gt;") in html
+        assert fact in html
 
 
 def test_markdown_keeps_text_as_text_and_ends_with_its_command(capsys):

@@ -90,7 +90,7 @@ def test_verdict_contents() -> None:
     assert said == {
         "fine": ("always", Outcome.HOLDS, "all 8 states", None),
         "not_all": ("always", Outcome.VIOLATED, "violated after 3 steps", 3),
-        "vacuous": ("always", Outcome.VACUOUS, f"premise never true: {premise}", None),
+        "vacuous": ("always", Outcome.VACUOUS, f"its condition is never true: {premise}", None),
         "nothing_smashed": ("step", Outcome.HOLDS, "all 12 steps", None),
         "dark": ("sometimes", Outcome.HOLDS, "reached after 0 steps", 0),
         "broken": ("sometimes", Outcome.VACUOUS, "not reached in all 8 states", None),

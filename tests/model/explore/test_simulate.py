@@ -147,7 +147,7 @@ def test_properties_of_the_whole_graph_stay_unknown() -> None:
     answer = simulate(load_spec("yunikorn", ["edition=design"]), walks=50)
     assert answer.outcome is Outcome.UNKNOWN
     kinds = {p.kind: p.how for p in answer.properties if p.kind in ("possible", "leads_to", "eventually")}
-    assert set(kinds.values()) == {"random walks cannot check this property"}
+    assert set(kinds.values()) == {"random runs cannot check this property"}
     assert all(p.outcome is Outcome.UNKNOWN for p in answer.properties if p.kind != "sometimes")
 
 

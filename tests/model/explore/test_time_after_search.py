@@ -96,7 +96,7 @@ def test_the_coverage_report_is_partial_after_the_time_limit() -> None:
     some = whole.unseen
     assert (some.blocked, some.idle, some.stuck) == ((), (), None)
     assert some.unfinished == "time limit of 60 s ran out"
-    assert some.warnings == ("time limit of 60 s ran out before the coverage report was complete",)
+    assert some.warnings == ("time limit of 60 s ran out before the report on unused actions and values was complete",)
     full = Exploration(ladder(20), time_limit=60).unseen
     assert full.values == some.values
     assert [b.action for b in full.blocked] == ["fall"]

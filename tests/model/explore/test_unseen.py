@@ -81,8 +81,9 @@ def test_idle_steps_count_as_steps_and_are_reported() -> None:
     verdict = exploration.with_coverage()
     assert verdict["deadlock_free"].outcome is Outcome.HOLDS
     assert verdict["deadlock_free"].how == "all 9 states; in 1 of them every step changes nothing"
-    assert verdict.warnings[1] == "take fires without changing anything in 6 of 18 firings"
-    assert verdict.warnings[0].startswith("in 1 state every enabled step changes nothing (the nearest after 4 steps)")
+    assert verdict.warnings[1] == "6 of the 18 steps of the action take change nothing"
+    assert verdict.warnings[0].startswith("after 4 steps, ")
+    assert "every possible step changes nothing (1 state in all)" in verdict.warnings[0]
     stuck = exploration.unseen.stuck
     assert stuck is not None
     assert Semantics(idle()).replay(stuck.trace) is None

@@ -184,7 +184,7 @@ def test_too_large_an_input_is_refused() -> None:
         state_graph(counter(), max_states=5)
     with pytest.raises(GraphTooLarge, match=r"projected on x\[a\] has more than 400 nodes"):
         merged_graphs(counter(), [read_queries(counter(), "x[a]")])
-    with pytest.raises(QueryError, match=r"no enum-valued variable.*--project"):
+    with pytest.raises(QueryError, match=r"no enum variable.*--project"):
         life_cycles(counter())
     (graph,) = merged_graphs(counter(), [read_queries(counter(), "x[a] // 500")])
     assert [n.states for n in graph.nodes] == [500, 500]

@@ -183,8 +183,8 @@ def test_omitted_properties_are_listed(capsys: pytest.CaptureFixture[str]) -> No
     assert run(["export", "composite", "--to", "promela"]) == 0
     out = capsys.readouterr()
     assert out.err.splitlines() == [
-        "not exported: the_root_can_finish (Spin cannot express that a state stays reachable)",
-        "not exported: a_complete_hierarchy_finishes (Spin has no fairness for actions)",
+        "The property the_root_can_finish was not exported, because Spin cannot express that a state stays reachable.",
+        "The property a_complete_hierarchy_finishes was not exported, because Spin has no fairness for actions.",
         "spec: composite (models Kubernetes' KEP-6012)",
     ]
     assert "the_root_can_finish" not in out.out

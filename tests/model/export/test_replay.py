@@ -163,7 +163,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     assert run(["replay", "gang", "--trace", str(file)]) == 1
     out = capsys.readouterr().out
     said = "INVALID run of gang: step 1: timeout(app1) is not enabled"
-    assert out.startswith(f"{said}\n\ntimeout(app1) is blocked after step 0")
+    assert out.startswith(f"{said}\n\ntimeout(app1) cannot happen after step 0")
     assert "state[app1] = NEW, not PENDING" in out
     assert run(["replay", "coscheduling", "--trace", str(file)]) == 2
     assert "no trace of coscheduling" in capsys.readouterr().err

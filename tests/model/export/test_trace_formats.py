@@ -160,7 +160,7 @@ def test_names_that_are_syntax_and_faults() -> None:
     trace = next(t for t in traces(machine) if any(s.fault for s in t.steps))
     lines = well_formed(sequence_diagram(machine, trace, 'a "title"'))
     assert any("-x" in line for line in lines)
-    assert any("FAULT: load[" in line for line in lines)
+    assert any("ERROR: load[" in line for line in lines)
     assert any("by = 2" in line for line in lines)
 
 

@@ -65,16 +65,16 @@ step  action         what changed
    1  begin()        open: false -> true
    2  start(job2)    runs[job2]: false -> true
                      ran[job2]: false -> true
-      --- the loop:
+      --- these steps repeat for ever:
    3  stop(job2)     runs[job2]: true -> false
    4  start(job2)    runs[job2]: false -> true
-      --- back to step 2, and repeat forever"""
+      --- back to step 2, and repeat for ever"""
 
 STAYS = """\
 step  action         what changed
 ----  -------------  -----------------------------------------------------------
    0  initial state  runs = false; ran = false; open = false
-      --- and stays so forever"""
+      --- the run stays in this state for ever"""
 
 
 def test_table_and_json() -> None:
@@ -82,11 +82,11 @@ def test_table_and_json() -> None:
     verdict = explore(machine)
     assert verdict["strong_is_enough"].trace is None
     found = verdict["every_job_runs_once_open"]
-    assert found.how == "a fair run for j = job1 repeats a loop of 2 steps forever, after 2 steps"
+    assert found.how == "a fair run for j = job1 repeats a loop of 2 steps for ever, after 2 steps"
     assert found.trace is not None
     stays = verdict["it_opens"]
     assert found.trace.table() == ROUND
-    assert stays.how == "a fair run stays forever in a state reached after 0 steps"
+    assert stays.how == "a fair run stays for ever in a state reached after 0 steps"
     assert stays.trace is not None
     assert stays.trace.table() == STAYS
     data = verdict.to_json()

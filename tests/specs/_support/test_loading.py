@@ -176,7 +176,7 @@ def test_a_function_that_is_not_there_lists_those_that_make_machines(user: str, 
 
 
 def test_a_file_of_several_functions_asks_which(user: str) -> None:
-    assert message(user).startswith(f"{user}: say which function: {user}:toy, {user}:forgot, ")
+    assert message(user).startswith(f"{user} has several specs. Name one of these: {user}:toy, {user}:forgot, ")
 
 
 @pytest.mark.parametrize(
@@ -249,7 +249,7 @@ def test_a_machine_without_content(user: str) -> None:
         (b"def f():\n    raise KeyError('k')\nf()\n", ":2: KeyError: 'k'"),
         (b"\xff\xfe\n", ":1: SyntaxError: Non-UTF-8 code"),
         (b"a\0b\n", ": SyntaxError: source code string cannot contain null bytes"),
-        (b"x = 1\n", " has no function 'f'; it has none: a spec function is annotated '-> Machine'"),
+        (b"x = 1\n", " has no function 'f'. A spec is a function that is annotated '-> Machine'"),
     ],
 )
 def test_a_file_that_cannot_be_loaded(tmp_path: Path, content: bytes, said: str) -> None:

@@ -125,7 +125,7 @@ def test_a_worker_that_dies_is_reported(toy: str, tmp_path: Path, capsys: Captur
         ("apps=3..1", "'3..1' is not a range"),
         ("apps=1..3..0", "'1..3..0' is not a range"),
         ("apps=1,", "must be an integer, not ''"),
-        ("apps=1..999 quota=1..999", "998,001 sets"),
+        ("apps=1..999 quota=1..999", "998,001 configurations"),
         ("apps=1 --address=there", "needs --backend"),
         ("apps=1 --backend=dask", "pip install distributed"),
         ("apps=1 --plot=a.png", "end in .svg"),

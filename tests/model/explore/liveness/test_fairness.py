@@ -414,7 +414,7 @@ def test_vacuous() -> None:
         return x == 2, x == 1
 
     found = answer(m)
-    assert (found.outcome, found.how) == (VACUOUS, "premise never true: x == 2")
+    assert (found.outcome, found.how) == (VACUOUS, "its condition is never true: x == 2")
 
 
 def test_a_trivial_goal_is_reported() -> None:

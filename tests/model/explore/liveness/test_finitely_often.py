@@ -36,7 +36,7 @@ def test_the_loop_has_the_event_and_says_where() -> None:
     steps, states = verdict["preemption_stops"].trace, verdict["no_flopping"].trace
     assert [step.action for step in steps.steps] == ["start", "preempt", "pods_gone"]
     assert steps.loop_start == 0
-    assert steps.evidence.heading.endswith("is taken again and again, as in step 2")
+    assert steps.evidence.heading.endswith("happens again and again, as in step 2")
     assert states.evidence.heading.endswith("== EVICTING is true again and again. After step 2")
 
 

@@ -84,7 +84,7 @@ def test_wheels_that_never_agree() -> None:
     """The wheels need never be at 1 together. On a fair loop, each makes ten steps."""
     answer = checked_verdict(wheels(5, 10, exit_on_all=True), "leaves")
     assert answer.outcome is Outcome.VIOLATED
-    assert answer.how == "a fair run repeats a loop of 50 steps forever, after 0 steps"
+    assert answer.how == "a fair run repeats a loop of 50 steps for ever, after 0 steps"
 
 
 def test_wheels_with_shared_fairness() -> None:
@@ -117,7 +117,7 @@ def test_more_demands_than_one_word_holds() -> None:
     assert checked_verdict(board(strong), "last_lamp").outcome is Outcome.HOLDS
     answer = checked_verdict(board(weak), "last_lamp")
     assert answer.outcome is Outcome.VIOLATED
-    assert answer.how == "a fair run repeats a loop of 80 steps forever, after 0 steps"
+    assert answer.how == "a fair run repeats a loop of 80 steps for ever, after 0 steps"
 
 
 def pairs(size: int) -> Machine:

@@ -397,7 +397,7 @@ def test_liveness_is_unknown_up_to_symmetry() -> None:
 
     verdict = explore(m, symmetry=True)
     assert verdict["one_ends"].outcome is Outcome.UNKNOWN
-    assert "without --symmetry" in verdict["one_ends"].how
+    assert "--symmetry cannot check" in verdict["one_ends"].how
     assert verdict.outcome is Outcome.UNKNOWN
 
 
