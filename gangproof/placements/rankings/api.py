@@ -60,12 +60,43 @@ def rank(
     nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
 ) -> Ranking:
-    """Rank policies by the share of ``resource`` that they leave waiting, on random workloads that would fit.
+    """Rank policies on random workloads that are known to fit.
 
-    Each workload copies gangs of the input, and arrives at once on its idle nodes. Policies, and a table of jobs, are
-    given as for `compare`. The default is the cluster's own scheduler, its placement settings and a few packers. The
-    folder ``worst_case`` gets each policy's worst input, after a search of ``steps`` workloads. After ``time_limit`` or
-    Ctrl-C, the result has the samples so far. ``progress`` gets the number done, their total, and what they count.
+    Each workload is made of copies of the input's gangs, and arrives at once on the emptied nodes. A policy's loss is
+    the share of the requested resource that it leaves waiting. Without `policies`, the cluster's own scheduler is
+    ranked, with its placement settings and a few heuristics.
+
+    Args:
+        cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
+            a DataFrame or a list of dictionaries).
+        policies: One policy or several: a name, `"FILE.py:NAME"`, a function, or `"all"`. Options follow a colon, as in
+            `"volcano:config=tuned.yaml"`, or come in a pair, as in `("volcano", {"config": [first, second]})`. Each
+            combination of values gets a row.
+        samples: The number of random workloads.
+        resource: The resource in which amounts are measured, such as `"gpu"`. The default is GPUs, or else the scarcest
+            resource.
+        options: Options for all policies.
+        seed: The seed of the workloads.
+        time_limit: The seconds after which the result has the workloads so far. Ctrl-C does the same.
+        worst_case: A folder that gets the worst input found for each policy.
+        steps: The number of workloads that the search for each worst input tries.
+        plots: A folder that gets an SVG plot.
+        system: The scheduler whose gangs are read, such as `"volcano"`. By default it is the one with waiting gangs.
+        gang_seed: The seed that groups the pods of Alibaba's openb trace into gangs.
+        shared_gpus: Whether the pods of an openb trace keep their fractions of a GPU. By default they are rounded up.
+        progress: A function that is called with the number done, the total, and the name of what is counted.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
+
+    Returns:
+        The ranking, whose `policies` have the best first, each with its `name`, `rank` and `loss`. `rows` has one entry
+        for each policy and workload.
+
+    Example:
+        >>> folder = gangproof.example("greedy-loses")
+        >>> ranking = gangproof.rank(folder, ["best-fit"], samples=3)
+        >>> [row["loss"] for row in ranking.rows]
+        [0.0, 0.0, 0.0]
     """
     chosen = chosen_policies(policies)
     source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
@@ -106,7 +137,9 @@ def rank(
     ]
     requested = sum(next(iter(losses.values())).requested for losses in rounds)
     caveats = [
-        Caveat("not drawn", f"no workload has it, because it cannot start: {why}", gang, effects=Effect.NONE)
+        Caveat(
+            "not drawn", f"the random workloads leave it out, because it cannot start: {why}", gang, effects=Effect.NONE
+        )
         for gang, why in sampler.left_out.items()
     ]
     caveats += (*lineup.caveats, *(caveat for scorer in scorers.values() for caveat in scorer.caveats.values()))

@@ -21,12 +21,12 @@ from gangproof.analysis.verification.runs import cause_of
 from gangproof.review.draws.flaws import Flaw
 from gangproof.review.draws.gangs import DrawnGang, Workload, gang_name
 from gangproof.review.draws.manifests import Manifest, manifests_of
+from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.parallel import ParallelMap
 from reference.cluster import Caveat, Cluster, GangStatus
 from reference.manifests import System
 from reference.parsing.roots import value_field
 
-_TOO_MANY_ORDERS: Final = "there were too many orders of events to try them all"
 _STATES: Final = 60
 """Enough for the likely runs, which find nearly all violations. 1,000 states cost up to six times as much."""
 _STATES_PER_POD: Final = 3
@@ -46,7 +46,7 @@ class Summary:
 
     flaws: tuple[Flaw, ...] = ()
     unknown: tuple[Question, ...] = ()
-    doubts: tuple[str, ...] = ()
+    doubts: tuple[Diagnostic, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,10 +60,9 @@ class Judgement:
     """Why there may be further loops."""
 
     @property
-    def doubts(self) -> list[str]:
+    def doubts(self) -> list[Diagnostic]:
         """Why it may have further flaws."""
-        unknown = (result for result in self.results.values() if result.verdict is Verdict.UNKNOWN)
-        reasons = [_TOO_MANY_ORDERS if result.likely else result.summary for result in unknown]
+        reasons = [result.doubt for result in self.results.values() if result.doubt]
         return [*reasons, *map(doubt_from, self.loop_doubts)]
 
     @property
