@@ -1,16 +1,16 @@
-"""Keeps a step that changes nothing from earning a proof of `deadlock_free`.
+"""Keeps steps that go on for ever from earning a proof of `deadlock_free`.
 
-To the language, a state is no deadlock if any action is enabled there. So a spec with a heartbeat that is always
-enabled, and writes nothing, has a trivial proof even if no gang can ever start. `check` answers UNKNOWN for a state
-with only such *idle* steps. Likewise, once a prover has seen an idle step, it must prove more: that each state which is
-not terminal has a step that changes it. Otherwise its answer for `deadlock_free` is UNKNOWN.
+To the language, a state is no deadlock if any action is enabled there. So a spec with a retry that is always enabled
+has a trivial proof even if no gang can ever start. `check` answers UNKNOWN for such a state, and a prover must
+therefore prove more, at all the sizes that it claims:
 
-A heartbeat that flips a flag hides a deadlock just as well. If the spec declares an end, the steps of its `heartbeats`
-therefore count as idle, and the proof covers them at every size.
+- Each state that is not terminal has a step that changes it. A step that does not is *idle*. If the spec declares an
+  end, the steps of its `heartbeats` count as idle too.
+- If the spec declares an end, some run leads there from every state.
 
-Other endless steps, such as those of a retry, do affect the rest of the spec. Their sign is a state from which no run
-reaches the terminal condition, which induction cannot rule out. So the proof stands only if some run was seen to get
-there, and no such state was seen; see `unless_endless`.
+The provers have their own arguments for the second part. That for any size finds actions that lower a rank, one of
+which can always move. The others show that the machine has no loop at all, with `loops`. At one size, a complete search
+also counts; see `unless_endless`. Without an argument, the answer for `deadlock_free` is UNKNOWN.
 """
 
 from collections.abc import Callable, Iterable
@@ -18,7 +18,6 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gangproof.runtime.deadline import Deadline
-from gangproof.runtime.diagnostic import Diagnostic
 from model.explore import Exploration
 from model.explore.coverage.endless import lost_end_warning, must_reach_its_end, unseen_end_warning
 from model.explore.coverage.idle import IdleConditions
@@ -34,14 +33,20 @@ from model.results.doubts import hidden_deadlocks
 from model.results.proof import Proof
 from model.results.verdict import Outcome
 
-_STATES_TO_END: Final = 100_000
-"""A fraction of a second. In a larger machine, random walks look for the end."""
-_ADVICE: Final = "say with require() when an action may fire, and with m.terminal where a run may end"
+_FEW_STATES: Final = 100_000
+"""A fraction of a second."""
+_MANY_STATES: Final = 5_000_000
+"""Several seconds, which are only spent if nothing else decides."""
+_ADVICE: Final = "Use require() so that an action can happen only when it makes progress"
 ONLY_IDLE_STEPS: Final = (
-    f"in some states every step changes nothing or is only a heartbeat, which hides a deadlock; {_ADVICE}"
+    f"a run can reach a state in which every step changes nothing or is a heartbeat, which hides a deadlock. {_ADVICE}"
 )
 MAY_HIDE_DEADLOCK: Final = (
-    f"some steps change nothing or are only a heartbeat, and it is not proved that they hide no deadlock; {_ADVICE}"
+    f"some steps may change nothing or be a heartbeat, and the prover cannot show that they hide no deadlock. {_ADVICE}"
+)
+MAY_LOOP: Final = (
+    "some step is always possible, but the prover cannot show that every run can still reach the terminal condition. "
+    "A loop, such as a retry, may hide a deadlock. To search for such a loop, run `gangproof check` with --draws 100"
 )
 
 
@@ -88,39 +93,39 @@ def idle_claims(program: Program, grounder: Grounder) -> IdleClaims:
     )
 
 
-def unless_endless(
-    proof: Proof, machine: Machine, deadline: Deadline, at_other_sizes: Callable[[], Iterable[Diagnostic]] | None = None
-) -> Proof:
-    """Withdraw the proof of deadlock freedom if no run of ``machine`` is seen to end, or one is seen that cannot.
-
-    For a proof that covers other sizes too, ``at_other_sizes`` searches some and returns its warnings. A machine that
-    has no loop at the given sizes needs that as well, since a retry may only begin when a gang does not fit.
-    """
+def unless_endless(proof: Proof, machine: Machine, deadline: Deadline, has_no_loop: Callable[[], bool]) -> Proof:
+    """Withdraw a proof of deadlock freedom at one size, unless each state of ``machine`` is shown to have an end."""
     is_proved = any(
         claimed.verdict.name == DEADLOCK_FREE and claimed.outcome is Outcome.HOLDS for claimed in proof.claimed
     )
     if not is_proved or not must_reach_its_end(machine):
         return proof
-    warnings = _at_given_sizes(machine, deadline)
-    if not warnings and at_other_sizes is not None:
-        warnings = hidden_deadlocks(at_other_sizes())
-    if not warnings:
-        return proof
-    rows = [row.withdrawn(str(warnings[0])) if row.verdict.name == DEADLOCK_FREE else row for row in proof.claimed]
-    return replace(proof, claimed=tuple(rows))
-
-
-def _at_given_sizes(machine: Machine, deadline: Deadline) -> list[Diagnostic]:
-    """Return the warnings of `check` if the machine is small, and otherwise those that random walks give."""
     machine = machine.without_slips()
     machine.properties = []  # whatever they say, the question is only whether each state can end
     try:
-        explored = Exploration(machine, max_states=_STATES_TO_END, time_limit=deadline.left, stop=deadline.stop)
+        doubts = _doubts_of_search(machine, _FEW_STATES, deadline)
+        if doubts is None:
+            doubts = [] if has_no_loop() else _doubts_of_large_machine(machine, deadline)
     except SpecError:  # a state is too large for the explorer
-        return []
-    if explored.search.complete:
-        return hidden_deadlocks(explored.audited.warnings)
+        doubts = [] if has_no_loop() else [MAY_LOOP]
+    if not doubts:
+        return proof
+    rows = [row.withdrawn(doubts[0]) if row.verdict.name == DEADLOCK_FREE else row for row in proof.claimed]
+    return replace(proof, claimed=tuple(rows))
+
+
+def _doubts_of_search(machine: Machine, max_states: int, deadline: Deadline) -> list[str] | None:
+    """Return the warnings of `check`, or None if its search is not complete."""
+    explored = Exploration(machine, max_states=max_states, time_limit=deadline.left, stop=deadline.stop)
+    return list(map(str, hidden_deadlocks(explored.audited.warnings))) if explored.search.complete else None
+
+
+def _doubts_of_large_machine(machine: Machine, deadline: Deadline) -> list[str]:
+    """Random walks can show a lost end quickly, but only a complete search can rule that out."""
     seen = seen_ends(machine)
     if not seen.is_reached:
-        return [unseen_end_warning(machine)]
-    return [lost_end_warning(machine, run=None)] if seen.is_lost else []
+        return [str(unseen_end_warning(machine))]
+    if seen.is_lost:
+        return [str(lost_end_warning(machine, run=None))]
+    doubts = _doubts_of_search(machine, _MANY_STATES, deadline)
+    return [MAY_LOOP] if doubts is None else doubts

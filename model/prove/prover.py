@@ -35,6 +35,7 @@ from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.encoding import Encoding
 from model.prove.hidden_deadlock import unless_endless
 from model.prove.limits import LENGTH, MAX_K, SAMPLES
+from model.prove.loops import has_no_loop
 from model.prove.needs import USUAL, ProofLimits
 from model.prove.one_size.fault_claims import FaultClaims
 from model.prove.one_size.grounded import Grounded
@@ -159,7 +160,8 @@ class _Prover:
         for claim in ledger.open.values():
             ledger.answers[claim.name] = methods.unknown(claim, ended_by)
         self._faults.withdraw_conditional(ended_by)
-        proof = unless_endless(self._result(left_out), self._grounded.machine, self._grounded.deadline)
+        machine, encoding, deadline = self._grounded.machine, self._grounded.encoding, self._grounded.deadline
+        proof = unless_endless(self._result(left_out), machine, deadline, lambda: has_no_loop(encoding, deadline))
         return self._with_dead_actions(proof)
 
     def _run_methods(self) -> None:

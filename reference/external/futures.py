@@ -10,7 +10,9 @@ Once such a future is freed, nobody can ask any more, so the exception is a cras
 While the scheduler keeps the future, it may still read it later. So `Futures.errors` only says which errors have
 occurred, and which of them were read at some time. One that was never read in a whole test puts that test in doubt.
 
-Neither library has a hook for any of this, so we wrap some of their methods while a test runs.
+A result of a pool of `multiprocessing` is no future, so each gets one, which fails and is read when the result is.
+
+No library has a hook for any of this, so we wrap some of their methods while a test runs.
 """
 
 import asyncio
@@ -22,6 +24,7 @@ import threading
 import time
 import weakref
 from collections.abc import Callable
+from multiprocessing.pool import ApplyResult, IMapIterator, IMapUnorderedIterator, MapResult
 from typing import Any, Final
 
 from reference.external.errors import user_line
@@ -34,7 +37,15 @@ _SETTLE_SECONDS: Final = 0.005
 """A worker thread still holds a future for a moment after it has woken those who wait for it."""
 _RECEIPT: Final = "_gangproof_receipt"
 """The attribute of a future that holds its `_Receipt`."""
-_STARTERS: Final = ("threading", "asyncio.events", "concurrent.futures._base", "concurrent.futures.thread")
+_FUTURE: Final = "_gangproof_future"
+"""The attribute of a pool's result that holds its future."""
+_STARTERS: Final = (
+    "threading",
+    "asyncio.events",
+    "concurrent.futures._base",
+    "concurrent.futures.thread",
+    "multiprocessing.pool",
+)
 """The modules whose frames come before the scheduler's in the traceback of a thread or a callback."""
 
 
@@ -177,6 +188,14 @@ class _Hooks:
                 self._wrap(concurrent.futures.Future, "exception", _read_result)
                 self._wrap(asyncio.BaseEventLoop, "create_task", self._create_in_loop)
                 self._wrap(asyncio.BaseEventLoop, "create_future", self._create_in_loop)
+                for result in (ApplyResult, IMapIterator):
+                    self._wrap(result, "__init__", _create_pool_result)
+                for result in (ApplyResult, MapResult, IMapIterator, IMapUnorderedIterator):
+                    self._wrap(result, "_set", _set_pool_result)
+                self._wrap(ApplyResult, "get", _read_pool_result)
+                self._wrap(ApplyResult, "successful", _read_pool_result)
+                self._wrap(IMapIterator, "next", _read_pool_result)
+                self._wrap(IMapIterator, "__next__", _read_pool_result)
             self._open = (futures, *self._open)
 
     def remove(self, futures: Futures) -> None:
@@ -229,6 +248,33 @@ def _read_result(original: Callable[..., Any], future: AnyFuture, timeout: float
         is_a_look = original.__name__ == "exception" and caller == "concurrent.futures._base"
         if future.done() and not is_a_look and (receipt := getattr(future, _RECEIPT, None)):
             receipt.error = None
+
+
+def _create_pool_result(original: Callable[..., None], result: object, *arguments: Any, **keywords: Any) -> None:
+    setattr(result, _FUTURE, concurrent.futures.Future())
+    original(result, *arguments, **keywords)
+
+
+def _set_pool_result(original: Callable[..., None], result: object, number: int, outcome: tuple[bool, Any]) -> None:
+    """An ``error_callback`` reads the error. As above, the original wakes those who will read it."""
+    has_succeeded, value = outcome
+    future = getattr(result, _FUTURE, None)
+    if future and not future.done() and not has_succeeded and not getattr(result, "_error_callback", None):
+        future.set_exception(value)
+    original(result, number, outcome)
+
+
+def _read_pool_result(original: Callable[..., Any], result: object, *arguments: Any, **keywords: Any) -> Any:
+    """The error counts as read once it is raised, or ``successful`` has told of it."""
+    future = getattr(result, _FUTURE, None)
+    is_read = True
+    try:
+        value = original(result, *arguments, **keywords)
+        is_read = original.__name__ == "successful"
+        return value
+    finally:
+        if is_read and future and future.done():
+            future.exception()
 
 
 _hooks: Final = _Hooks()

@@ -199,6 +199,9 @@ class _Test:
             played = Played(len(counterexample.steps), other_failure=str(error))
             self._update(played=played, reason="the driver failed before its first reply")
             return
+        except BudgetSpent as spent:
+            self._update(reason=str(spent))
+            return
         played, failure, reason = playing.play(first, counterexample, shares.first)
         self._update(played=played, failure=failure, reason=reason)
         # Other sizes would not help a driver that reports too little, or code that fails in another way.
@@ -255,6 +258,9 @@ class _Test:
             search = self._subject.first_search(unchecked)
         except Crash as error:
             self._update(failure=Failure(FailureKind.of(error), str(error)))
+            return None
+        except BudgetSpent as spent:
+            self._update(reason=str(spent))
             return None
         self._update(unobserved=search.vocabulary.unobserved, unchecked=unchecked)
         return search

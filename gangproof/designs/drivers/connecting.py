@@ -12,14 +12,20 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
+from gangproof.runtime.cpu_wait import CpuWait
 from gangproof.runtime.hangs import Hangs
+from model.conform.candidates import BudgetSpent
 from model.driving.protocol import Call, Crash, Hang, Misfit, Reply
 from reference.errors import InputError
 from reference.external import drivers
 from reference.external.errors import PolicyError, PolicyTimeout
 
 _PATIENCE: Final = 4
-"""After a late reply, a call may take so many times as long. Load can delay a call twice, but hardly by that much."""
+"""After a late reply, a call may take so many times as long, in case the machine is busy."""
+
+
+class TimeIsUp(BudgetSpent):
+    """The time limit ends the whole test, as do late replies. Another budget only ends the search at one set."""
 
 
 @dataclass
@@ -66,16 +72,32 @@ class DriverConnection:
         return self._ask(partial(self._guarded.perform, call))
 
     def _ask(self, within: Callable[[float], drivers.DriverReply]) -> Reply:
-        hangs, timeout = self._incidents.hangs, self._guarded.seconds
-        is_patient = hangs.have_occurred
-        started = time.monotonic()
         with _engine_errors():
-            reply = within(_PATIENCE * timeout if is_patient else timeout)
-        if is_patient and time.monotonic() - started > timeout:
-            hangs.add(f"the driver did not answer in {timeout:g} s")
+            reply = (
+                self._ask_patiently(within) if self._incidents.hangs.have_occurred else within(self._guarded.seconds)
+            )
         known = self._incidents.kept_errors
         for error, was_read in reply.kept_errors.items():
             known[error] = was_read or known.get(error, False)
+        return reply
+
+    def _ask_patiently(self, within: Callable[[float], drivers.DriverReply]) -> drivers.DriverReply:
+        """Only a call that has computed, or been blocked, for its whole timeout is a hang."""
+        timeout = self._guarded.seconds
+        waiting = CpuWait(timeout)
+        started = time.monotonic()
+        try:
+            with waiting:
+                reply = within(_PATIENCE * timeout)
+        except PolicyTimeout:
+            if time.monotonic() - started - waiting.seconds >= timeout:
+                raise
+            raise TimeIsUp(
+                "the driver did not answer in time, but the machine was too busy to run it. Repeat the test on a "
+                "quieter machine, or allow more time with the option timeout=SECONDS"
+            ) from None
+        if time.monotonic() - started > timeout:
+            self._incidents.hangs.add(f"the driver did not answer in {timeout:g} s")
         return reply
 
     def signature(self) -> drivers.Signature:

@@ -4,11 +4,10 @@ import sys
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import closing, contextmanager
 
-from gangproof.designs.drivers.connecting import Incidents, connect
+from gangproof.designs.drivers.connecting import Incidents, TimeIsUp, connect
 from gangproof.designs.drivers.reference import REFERENCE, reference_driver, supported_parameters
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.streams import redirected
-from model.conform.candidates import BudgetSpent
 from model.driving.counts import RunTotals
 from model.driving.flaws import SoughtViolation, other_properties
 from model.driving.protocol import Connection, Crash, Hang, Reply
@@ -16,10 +15,6 @@ from model.driving.search import DriverSearch
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine
 from reference.external.drivers import Signature, name_of
-
-
-class TimeIsUp(BudgetSpent):
-    """The time limit ends the whole test, as do late replies. Another budget only ends the search at one set."""
 
 
 class DriverUnderTest:
@@ -139,7 +134,7 @@ class DriverUnderTest:
         if self.is_late():
             raise TimeIsUp("the time limit was reached")
         if self.incidents.hangs.are_frequent:  # thousands of such replies would take days
-            raise TimeIsUp("several replies took longer than the timeout, which the option timeout=SECONDS can raise")
+            raise TimeIsUp("several replies took longer than the timeout. The option timeout=SECONDS allows more time")
 
     def _show_progress(self, inputs: int) -> None:
         self._sent += inputs

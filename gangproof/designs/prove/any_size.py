@@ -20,14 +20,12 @@ from gangproof.designs.selection import with_selection, with_warning_of_faults
 from gangproof.designs.specs import Instance, check_properties
 from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.deadline import Deadline
-from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.errors import UsageError
 from model.language import Machine, PropertyKind
 from model.language.terms.properties import DEADLOCK_FREE
 from model.parameters.smt.solving import OutOfTime
 from model.parameters.tuples import has_zero
 from model.prove.certificate.contents import Written
-from model.prove.hidden_deadlock import unless_endless
 from model.results.claimed import Claimed
 from model.results.exclusion import Exclusion
 from model.results.main_properties import theorem_of, why_unprovable
@@ -92,7 +90,6 @@ def _at_fixed_sizes(request: Request, names: Sequence[str]) -> Proved:
     values = cycles.numeric_parameters(family)
     opened = tuple(name for name in family.any_values if name in values)
     family = replace(family, parameters={**family.parameters, **values}, any_values=opened)
-    searched = unless_endless(searched, family.machine, deadline)
     proved = replace(_as_result(request, family, searched), beyond=beyond)
     proved = replace(proved, left_out=_unanswered(family.machine, proved))
     if request.certificate is None or made_before is None:
@@ -110,13 +107,6 @@ def _at_any_size(request: Request, names: Sequence[str]) -> Proved:
     if family.any_values or family.why_fixed:
         fixed_sizes = proof.any_size.fixed_sizes if proof.any_size else {}
         proof = replace(proof, why_fixed={**fixed_sizes, **family.why_fixed})
-
-    def at_other_sizes() -> Sequence[Diagnostic]:
-        from gangproof.designs.prove.cycles import warnings_at_other_sizes
-
-        return warnings_at_other_sizes(family, deadline=request.deadline, tell=request.tell)
-
-    proof = unless_endless(proof, family.machine, request.deadline, at_other_sizes)
     proved = replace(_as_result(request, family, proof), refinement=refinement)
     if request.is_about_whole_spec:
         proved = replace(proved, left_out=_unanswered(family.machine, proved))

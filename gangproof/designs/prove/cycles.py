@@ -16,7 +16,6 @@ from gangproof.designs.repeating import command_for_draws, command_for_ranges
 from gangproof.designs.specs import Instance
 from gangproof.runtime.arguments import value_text
 from gangproof.runtime.deadline import Deadline
-from gangproof.runtime.diagnostic import Diagnostic
 from model.language import Machine
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
 from model.parameters.points import Build
@@ -36,8 +35,6 @@ _DRAWS: Final = 40
 """About ten seconds. The user has asked for a proof, and not for a long search."""
 _DRAWS_WITHOUT_PROOF: Final = 5
 """If nothing is proved, the user should soon hear that `check` is the right command."""
-_DRAWS_FOR_AN_END: Final = 10
-"""A few seconds. They only look for a size at which no run reaches the terminal condition."""
 _MORE_DRAWS: Final = 1_000
 """For the longer search that the answer suggests."""
 _MAX_STATES: Final = 1_000_000
@@ -105,16 +102,6 @@ def search_beyond(
         liveness_command=_liveness_command(instance, liveness, search),
     )
     return replace(proof, seconds=deadline.spent), beyond
-
-
-def warnings_at_other_sizes(
-    family: SpecFamily, *, deadline: Deadline, tell: Callable[[str], None]
-) -> Sequence[Diagnostic]:
-    """Check `deadlock_free` at a few drawn sizes. This is for a spec without a cycle, which gets no other draws."""
-    if family.instance is None or deadline.left == 0 or deadline.stop():
-        return ()
-    instance = _keeping(family.instance, _fixed_parameters(family))
-    return _draw(instance, [DEADLOCK_FREE], _DRAWS_FOR_AN_END, deadline, tell).warnings
 
 
 def _draw(

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from model.explore.coverage.endless import must_reach_its_end
 from model.language import Machine, PropertyKind
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
 from model.parameters.budget import WorkBudget
@@ -20,6 +21,7 @@ from model.parameters.smt.terms import Unreadable
 from model.prove.any_size.answers import claims_of
 from model.prove.any_value.cases import Cases, unless_always_trivial
 from model.prove.any_value.comparison import compare_at_large_values, compare_each_path
+from model.prove.any_value.encoding import OpenEncoding
 from model.prove.any_value.induction import Attempt, attempt_induction
 from model.prove.any_value.layouts import (
     Layout,
@@ -36,7 +38,8 @@ from model.prove.any_value.search.layouts import Layouts
 from model.prove.any_value.search.sampler import Sampler
 from model.prove.any_value.violations import Violations
 from model.prove.ground_printer import GroundPrinter
-from model.prove.hidden_deadlock import MAY_HIDE_DEADLOCK, ONLY_IDLE_STEPS, IdleClaims, idle_claims
+from model.prove.hidden_deadlock import MAY_HIDE_DEADLOCK, MAY_LOOP, ONLY_IDLE_STEPS, IdleClaims, idle_claims
+from model.prove.loops import has_no_loop
 from model.results.claimed import Blocked, Claimed, Method
 from model.results.extent import at_sizes_text
 from model.results.lemmas import Lemma
@@ -271,11 +274,15 @@ class _Prover:
         return Decided(opened, attempts, samplers, proved)
 
     def _may_hide_deadlock(self, program: OpenProgram, idle: IdleClaims, sampler: Sampler) -> bool:
-        """Whether the proof of deadlock freedom may rest on steps that change nothing; see `hidden_deadlock`."""
-        if idle.never_idles.name not in sampler.hits:
-            return False
-        if idle.can_move.name in attempt_induction(program, [idle.can_move], sampler, self._budget).proved:
-            return False
+        """Whether the proof of deadlock freedom may rest on steps that go on for ever; see `hidden_deadlock`."""
+        claims = (claim for claim in (idle.never_idles, idle.can_move) if claim.name not in sampler.hits)
+        if any(claim.name in attempt_induction(program, [claim], sampler, self._budget).proved for claim in claims):
+            if not must_reach_its_end(self._question.machine):
+                return False
+            if has_no_loop(OpenEncoding(program, has_opaque_products=False), self._budget.deadline):
+                return False
+            self._give_up(DEADLOCK_FREE, MAY_LOOP)
+            return True
         is_seen = idle.can_move.name in sampler.hits
         self._has_only_idle_steps |= is_seen
         self._give_up(DEADLOCK_FREE, ONLY_IDLE_STEPS if is_seen else MAY_HIDE_DEADLOCK)

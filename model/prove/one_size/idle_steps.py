@@ -1,12 +1,13 @@
 """Checks that a proof of deadlock freedom for one machine does not rest on steps that change nothing.
 
-`model.prove.hidden_deadlock` has the rule. Such an *idle* step is sought in the explored states. If there is one, then
-each state must be shown to have another step: by a complete exploration, or else by induction.
+`model.prove.hidden_deadlock` has the rule. Either no state has such an *idle* step, or each state also has another
+step. A complete exploration shows that, or else induction.
 """
 
 from typing import Final
 
 from model.explore import Exploration
+from model.explore.coverage.endless import is_shipped
 from model.language import SpecError
 from model.lowering.grounding import Grounder
 from model.parameters.smt.solving import OutOfTime
@@ -32,7 +33,9 @@ def doubt_of_idle_steps(grounded: Grounded, methods: Methods, most_states: int) 
         explored = methods.explore(most_states)
         grounded.deadline.check()
         if not _is_violated_in(explored.states, idle.never_idles):
-            return None
+            is_known = explored.verdict.coverage.complete or is_shipped(grounded.machine)
+            if is_known or _is_invariant(grounded, idle.never_idles, explored):
+                return None
         if _is_violated_in(explored.states, idle.can_move):
             return ONLY_IDLE_STEPS
         is_shown = explored.verdict.coverage.complete or _is_invariant(grounded, idle.can_move, explored)

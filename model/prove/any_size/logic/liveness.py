@@ -19,7 +19,7 @@ include every end that is known. At an unknown end, the claim is about a variabl
 """
 
 import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from model.language import Action, Expr, Machine, Property, Quantified, Read
 from model.language.terms.types import BOOL
@@ -39,7 +39,7 @@ from model.parameters.smt.terms import (
 )
 from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
 from model.prove.any_size.logic.effects import Goal, SymbolicStep
-from model.prove.any_size.logic.stages import Stuck
+from model.prove.any_size.logic.stages import Stuck, deadlock
 from model.results.argument import Rank, RankTerm
 
 
@@ -91,10 +91,31 @@ def lowers(logic: Consequences, action: str, rank: Rank) -> Consequence:
     return logic.in_step(action, Goal((), falls(logic, action, rank)))
 
 
-def runs_are_finite(logic: Consequences, rank: Rank) -> list[Consequence]:
-    """Part 1 above."""
+def runs_are_finite(logic: Consequences, rank: Rank, actions: Collection[str] | None = None) -> list[Consequence]:
+    """Part 1 above. With ``actions``, it is only about the runs that take no others."""
     bounds = [is_bounded(logic, term) for level in rank.levels for term in level]
-    return [*bounds, *(lowers(logic, action, rank) for action in logic.steps)]
+    return [*bounds, *(lowers(logic, action, rank) for action in logic.steps if actions is None or action in actions)]
+
+
+def moves(logic: Consequences, action: str) -> Consequence:
+    """Each step of ``action`` changes the state."""
+    return logic.in_step(action, Goal((), no(changes_nothing(logic.steps[action], logic.read.signature.machine))))
+
+
+def without_progress(logic: Consequences, actions: Collection[str], maybe_idle: Collection[str]) -> Stuck:
+    """A state that is not terminal, and that none of ``actions`` changes.
+
+    If there is no such state, and the runs of these actions are finite, they lead from every state to a terminal one.
+    Each of them that is not in ``maybe_idle`` must be proved to change the state.
+    """
+    machine = logic.read.signature.machine
+    plain = deadlock(machine)
+    disabled = {
+        action.name: cannot_move(logic, action) if action.name in maybe_idle else plain.disabled[action.name]
+        for action in machine.actions
+        if action.name in actions
+    }
+    return Stuck(disabled, plain.conditions)
 
 
 def keeps_waiting(logic: Consequences, claim: Property, waiting: Expr) -> list[Consequence]:

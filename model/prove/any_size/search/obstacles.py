@@ -30,6 +30,7 @@ class ProofPart(enum.Enum):
 
     ENDS = enum.auto()
     DEADLOCK = enum.auto()
+    HIDDEN_DEADLOCK = enum.auto()
     LAST_STATE = enum.auto()
     STATED_RANK = enum.auto()
     DEDUCTIONS = enum.auto()
@@ -39,8 +40,12 @@ class ProofPart(enum.Enum):
 
 _STUCK: Final = {
     ProofPart.DEADLOCK: ("a state may have no enabled action", "no action is enabled and no @m.terminal holds"),
-    ProofPart.LAST_STATE: ("every run comes to rest, but perhaps too early", "a fair run may stop before the goal"),
-    ProofPart.TAIL: ("a fair run may wait for ever", "a fair run may stay without reaching the goal"),
+    ProofPart.HIDDEN_DEADLOCK: (
+        "a retry or a step that changes nothing may hide a deadlock",
+        "steps can still happen, but none of them makes progress",
+    ),
+    ProofPart.LAST_STATE: ("a run may stop before it reaches the goal", "a fair run stops before the goal"),
+    ProofPart.TAIL: ("a run may wait for the goal for ever", "a fair run stays without reaching the goal"),
 }
 """The reason for UNKNOWN, and a description of the state that is not ruled out."""
 

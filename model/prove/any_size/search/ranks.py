@@ -69,7 +69,7 @@ class RankSearch:
         self._moves: Final[dict[str, list[_Move]]] = {}
         """Those of the actions that have been sampled. A try that is given up leaves the rest to the next."""
         self._idle: Final[set[str]] = set()
-        self._guesses: Final[dict[tuple[tuple[int, ...], bool], tuple[Rank, list[str]]]] = {}
+        self._guesses: Final[dict[tuple[tuple[int, ...], bool, frozenset[str]], tuple[Rank, list[str]]]] = {}
         self._use(self._tiers[:_PLAIN_TIERS])
 
     def _use(self, tiers: Sequence[Sequence[RankTerm]]) -> None:
@@ -116,27 +116,30 @@ class RankSearch:
             for _, changes in sorted(by_direction.items())
         ]
 
-    def guess(self, without: Collection[Expr], *, is_cautious: bool) -> tuple[Rank, list[str]]:
+    def guess(
+        self, without: Collection[Expr], *, is_cautious: bool, detours: Collection[str] = ()
+    ) -> tuple[Rank, list[str]]:
         """A rank with none of the bodies in ``without``, and the actions that have a step which does not lower it.
 
-        A cautious rank has many small levels, so it does not weigh one term against another where it need not.
+        A cautious rank has many small levels, so it does not weigh one term against another where it need not. The
+        actions in ``detours`` need not lower it.
         """
         for action, step in self._steps.items():
             if action not in self._moves:
                 self._moves[action] = self._sample(action, step)
         usable = [n for n, term in enumerate(self._terms) if not any(term.body is body for body in without)]
-        key = (tuple(usable), is_cautious)
+        key = (tuple(usable), is_cautious, frozenset(detours))
         if key not in self._guesses:
-            self._guesses[key] = self._guess(usable, is_cautious)
+            self._guesses[key] = self._guess(usable, is_cautious, detours)
         return self._guesses[key]
 
-    def _guess(self, usable: Sequence[int], is_cautious: bool) -> tuple[Rank, list[str]]:
+    def _guess(self, usable: Sequence[int], is_cautious: bool, detours: Collection[str]) -> tuple[Rank, list[str]]:
         # Counts depend on no value, and a level that a whole action lowers depends on no rare case.
         ends = dict.fromkeys(itertools.accumulate(map(len, self._tiers)))
         tiers = [[number for number in usable if number < end] for end in ends if end <= len(self._terms)]
         choices = list(itertools.product((True, False), tiers))
         levels = []
-        moves = [move for action in self._steps for move in self._moves[action]]
+        moves = [move for action in self._steps if action not in detours for move in self._moves[action]]
         while moves:
             tries = (self._weights(moves, numbers, by_action, is_cautious) for by_action, numbers in choices)
             if (weights := next(filter(None, tries), None)) is None:

@@ -149,3 +149,31 @@ def test_the_hang_of_a_policy_must_show_again(hangs, status):
     result = gangproof.fuzz(policy, clusters=30, options={"timeout": 0.3})
     assert result.exit_status == status
     assert "did not answer in 0.3 s" in " ".join(str(result).split())
+
+
+STARVED = """
+import os, subprocess, sys, time
+
+class Driver:
+    inputs = ["submit"]
+    def perform(self, action, app):
+        os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+        busy = "import time\\nend = time.monotonic() + 3\\nwhile time.monotonic() < end: pass"
+        rival = subprocess.Popen([sys.executable, "-S", "-c", busy])
+        try:
+            os.nice(15)
+            end = time.process_time() + 0.15
+            while time.process_time() < end:
+                pass
+        finally:
+            rival.kill()
+        return [("allocate", app, "*")]
+"""
+
+
+@pytest.mark.skipif(not Path("/proc/self/schedstat").exists(), reason="only Linux counts the wait for a processor")
+def test_a_driver_that_gets_no_processor_is_no_hang():
+    """It needs half of its timeout on a quiet machine."""
+    Path("starved.py").write_text(STARVED)
+    result = gangproof.fuzz_driver("gang", "starved.py", draws=0, inputs=3, options={"timeout": 0.3})
+    assert result.outcome == "unknown"
