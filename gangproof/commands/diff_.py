@@ -27,9 +27,9 @@ _DECIDING = ("--old", "--new", "--only", "--assume", "--scopes", "--draws", "--r
 )
 @only_option
 @assume_option
-@click.option("--scopes", is_flag=True, help="Also compare the specs in each scope that either declares.")
-@click.option("--draws", type=Count(), help="Also compare the scopes, and up to N drawn sets of sizes and values.")
-@click.option("--refines", is_flag=True, help="Check that NEW refines OLD. Variables correspond by name.")
+@click.option("--scopes", is_flag=True, help="Also compare the specs in each configuration that either declares.")
+@click.option("--draws", type=Count(), help="Also try the declared configurations, and about N random ones.")
+@click.option("--refines", is_flag=True, help="Check that OLD allows each step of NEW. Variables correspond by name.")
 @click.option(
     "--map",
     "mapping",
@@ -37,7 +37,9 @@ _DECIDING = ("--old", "--new", "--only", "--assume", "--scopes", "--draws", "--r
     metavar="'CELL = EXPRESSION'",
     help="Give a variable of OLD in terms of NEW, as in 'busy[j] = phase[j] == RUNNING'. Implies --refines.",
 )
-@click.option("--property", "traced", multiple=True, metavar="NAME", help="Show the new spec's trace of this property.")
+@click.option(
+    "--property", "traced", multiple=True, metavar="NAME", help="Show the run of NEW that violates this property."
+)
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states of either spec.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
@@ -53,6 +55,7 @@ _DECIDING = ("--old", "--new", "--only", "--assume", "--scopes", "--draws", "--r
     help="Print the answer as a comment in Markdown.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+@click.option("--verbose", is_flag=True, help="Also print the numbers of states, and each run that only one spec has.")
 @with_reports
 def command(
     words: tuple[str, ...],
@@ -63,20 +66,21 @@ def command(
     traced: tuple[str, ...],
     form: str | None,
     as_json: bool,
+    verbose: bool,
     reports: Reports,
     **limits: Any,
 ) -> int:
-    """Check two specs, and report what the change from OLD to NEW does.
+    """Compare two specs, and report what the change from OLD to NEW fixes, breaks and costs.
 
-    The report says which properties broke or healed, and whether one that both specs violate is worse or better. It
-    gives the most times that each action can happen in one run, the declarations that differ, and a run that only one
-    side allows. OLD and NEW are names from `gangproof list`, or FILE.py:FUNCTION. Without OLD, NEW must be a
-    variation, and is compared with its base. NAME=VALUE goes to each spec that has NAME.
+    OLD and NEW are names from `gangproof list`, or FILE.py:FUNCTION. If NEW is a variation of another spec, you can
+    omit OLD. NAME=VALUE sets a parameter of each spec that has it.
 
-    With ranges, such as size=1..3, it counts the sets of values in which each property has healed, broken or got worse.
+    The answer shows a run that the change breaks or fixes. If both specs violate a property, it says whether the change
+    makes that worse or better. With ranges, such as size=1..3, it counts the configurations in which each property is
+    fixed or broken.
 
     Exit status: 0 nothing got worse, 1 a new or worse violation or no refinement, 2 bad input, 3 unknown,
-    4 a property became vacuous or disappeared, or a part of the change never runs.
+    4 no run tests a property or a part of the change, or the change removes a property.
     """
     from gangproof.designs.specs import check_properties
 
@@ -113,7 +117,7 @@ def command(
     if as_json:
         print_answer(found)
     else:
-        click.echo(found.markdown(shown).rstrip() if form else found.text(shown))
+        click.echo(found.markdown(shown).rstrip() if form else found.text(shown, verbose=verbose))
     if reports:
         from gangproof.commands.ci.suites import of_diff
 

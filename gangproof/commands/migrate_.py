@@ -21,11 +21,12 @@ from gangproof.output.text import paragraph
 def command(file: Path, spec: str, parameters: tuple[str, ...], is_program: bool, old_python: str | None) -> None:
     """Rewrite a checkpoint, a trace, a certificate or the results of a sweep, so that this release opens it.
 
-    A command that cannot open FILE prints what to run. That happens for some files about a bundled spec or a variation
-    of one, from release 0.3.0 or earlier, or with legacy=true. The original is kept as FILE.before.
+    You need this only if another command cannot open FILE and tells you to migrate it. That happens for some files
+    about a bundled spec or a variation of one, from release 0.3.0 or earlier, or with legacy=true. gangproof keeps the
+    original as FILE.before.
 
-    The migration runs release 0.11.0. Without --old-python, git fetches that from the clone or URL that gangproof was
-    installed from.
+    The migration needs release 0.11.0 of gangproof. Unless you give --old-python, git fetches that release from the
+    clone or URL from which you installed gangproof.
 
     Exit status: 0 migrated or nothing to do, 2 not migrated.
     """

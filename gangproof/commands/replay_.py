@@ -21,13 +21,14 @@ from gangproof.commands.terminal import print_result
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(spec: str, parameters: tuple[str, ...], trace: Path, as_json: bool) -> int:
-    """Check that a trace is a run of SPEC, and report the first invalid step.
+    """Check that SPEC allows each step of a stored trace.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
+    Use this to see whether a counterexample is still possible after you have changed the spec. SPEC is a name from
+    `gangproof list`, or FILE.py:FUNCTION.
 
-    FILE is in the Informal Trace Format (ITF), from `gangproof check --trace-format itf` or from another tool. If it
-    names no actions, any action that leads to the next state is accepted. The sizes that the trace stores apply,
-    unless you give others.
+    FILE is in the Informal Trace Format (ITF), from `gangproof check --trace-format itf` or from another tool. If the
+    trace has only states, any action that leads to the next state is accepted. gangproof uses the sizes that the trace
+    stores, unless you give others.
 
     Exit status: 0 a valid run, 1 not a run, 2 bad input.
     """

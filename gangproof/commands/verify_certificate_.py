@@ -16,17 +16,24 @@ from gangproof.commands.terminal import print_answer, print_document, warn
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+@click.option("--verbose", is_flag=True, help="Also print the size of the proof, and the version of the solver.")
 @with_reports
 def command(
-    file: Path, spec: str | None, parameters: tuple[str, ...], time_limit: float | None, as_json: bool, reports: Reports
+    file: Path,
+    spec: str | None,
+    parameters: tuple[str, ...],
+    time_limit: float | None,
+    as_json: bool,
+    verbose: bool,
+    reports: Reports,
 ) -> int:
     """Verify a certificate from `gangproof prove --certificate` with a second solver, cvc5.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. By default it is the bundled spec and the parameters that
-    the certificate names.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. You can omit it if the certificate is about a bundled
+    spec.
 
-    Only lemmas, ranks and hints are taken from FILE. Initial states, transitions and properties are generated from
-    SPEC again and compared with those in FILE.
+    gangproof takes only the hints of the proof from FILE, and generates the checks from SPEC again. So it refuses a
+    certificate that proves something about another spec, or about an older version of your own.
 
     Exit status: 0 verified, 1 refused, 2 bad input, 3 unknown.
     """
@@ -46,5 +53,5 @@ def command(
     if as_json:
         print_answer(result)
     else:
-        print_document(result)
+        print_document(result, verbose=verbose)
     return result.exit_status

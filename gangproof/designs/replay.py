@@ -86,14 +86,14 @@ class Replay(Answer, Replayed):
     def document(self) -> Iterator[Block]:
         """Yield the verdict, the guard of a disabled action, and the valid part of the run."""
         if self.problem is None:
-            yield Headline(f"VALID run of {self.spec}: {in_steps(self.steps)}")
+            yield Headline(f"VALID run of {self.spec}: the spec allows the trace's {in_steps(self.steps)}.")
         else:
             yield Headline(f"INVALID run of {self.spec}: {self.problem}")
         if (trace := self.trace) is not None:
             if self.disabled is not None:
                 yield from guard_blocks(self.disabled, f"after step {len(trace)}")
             if self.problem is not None:
-                yield Heading("valid prefix")
+                yield Heading("The steps before that, which the spec allows")
             if trace.violated:
                 yield f"This run violates {trace.violated}{f': {trace.claim}' if trace.claim else '.'}"
             yield run_of(trace, as_table=not trace.violated)
@@ -102,9 +102,30 @@ class Replay(Answer, Replayed):
 
 @takes_parameters
 def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: object) -> Replay:
-    """Check that a trace in the Informal Trace Format, as a file or as parsed JSON, is a run of the spec.
+    """Check that a spec allows each step of a stored trace.
 
-    The numbers that the trace stores replace the defaults of those parameters that you do not give.
+    Use this to see whether a counterexample is still possible after you have changed the spec.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a spec's function, or a machine.
+        trace: A trace in the Informal Trace Format (ITF), as a file or as parsed JSON.
+        **parameters: Values for the parameters of the spec. For a number that you omit, gangproof uses the value that
+            the trace stores.
+
+    Returns:
+        A result that is true if the trace is a run of the spec. Otherwise ``step`` is the first step that the spec
+        does not allow, ``problem`` says why, and ``trace`` has the steps before it.
+
+    Example:
+        >>> start = {"#meta": {"index": 0}, "is_open": True}
+        >>> from model.language import Machine
+        >>> gate = Machine("gate")
+        >>> is_open = gate.scalar("is_open", bool, init=False)
+        >>> @gate.action
+        ... def open_gate():
+        ...     is_open.next = True
+        >>> gangproof.replay(gate, {"states": [start]}).problem
+        "the trace's first state is not an initial state"
     """
     built = current_machine(spec, **parameters)
     itf = trace if isinstance(trace, Mapping) else _read(Path(trace))
@@ -125,7 +146,7 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
     if may_be_old:
         raise NeedsMigration(file, f"it is not a run of today's spec ({result.problem})", command_arguments(spec))
     if switches := {name: value for name, value in stored.items() if name in open_names and name not in sizes}:
-        message = f"the trace was written with {format_values(switches)}; give that to replay it on the same design"
+        message = f"the trace was written with {format_values(switches)}. Give that too, to use the same design"
         warning = Diagnostic.note(ResultCode.OTHER_PARAMETERS, message)
         return replace(result, warnings=(*result.warnings, warning))
     return result
@@ -158,7 +179,7 @@ def _replay_at(instance: Instance, sizes: Mapping[str, Any], itf: Mapping[str, A
         result = _replay(instance.given(keywords={**instance.values, **sizes}).machine, itf)
     except UserError:
         return None
-    message = f"replayed at the sizes that the trace stores: {format_values(sizes)}"
+    message = f"gangproof used the sizes that the trace stores: {format_values(sizes)}"
     warning = Diagnostic.note(ResultCode.OTHER_PARAMETERS, message)
     return replace(result, warnings=(*result.warnings, warning))
 

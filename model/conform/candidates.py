@@ -66,7 +66,7 @@ class Builder:
         if key in self._index:
             return False
         if len(self._states) >= self._most:
-            raise BudgetSpent(f"more than {self._most:,} candidate states")
+            raise BudgetSpent(f"more than {self._most:,} candidate states fit the log")
         self._index[key] = len(self._states)
         self._states.append(state)
         self._parts.append((world, matched, parent, instance))

@@ -151,7 +151,7 @@ class LogNames:
         size = len(self._names(sort))
         if len(taken) == size:
             raise FileError(
-                f"{where}: {name!r} exceeds the spec's {size} of {sort}; raise that parameter, or release "
+                f"{where}: {name!r} exceeds the spec's {size} of {sort}. Raise that parameter, or release "
                 "unused names with 'forget'"
             )
         fresh: set[int] = set()

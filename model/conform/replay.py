@@ -35,7 +35,7 @@ class Replayed:
 def replay_itf(machine: Machine, whole: object) -> Replayed:
     """Replay the ITF object ``whole``. Raises FileError if it is not a trace of the machine's variables."""
     if not isinstance(whole, Mapping) or not isinstance(whole.get("states"), list) or not whole["states"]:
-        raise FileError("not a trace in ITF: it is an object with states")
+        raise FileError("not a trace in ITF, which must be a JSON object with the key states")
     metas = [s.get("#meta") if isinstance(s, Mapping) else None for s in whole["states"]]
     tells_actions = all(isinstance(m, Mapping) and "action" in m for m in metas[1:])
     if len(metas) > 1 and isinstance(metas[0], Mapping) and tells_actions:
@@ -108,7 +108,7 @@ class _Search:
         for number, wanted in enumerate(told[1:], 1):
             step = self._step(found, wanted)
             if step is None:
-                why = "no action leads from the state before to this one"
+                why = "no action of the spec leads from the previous state to this one"
                 return Replayed(steps, Trace(initial, tuple(taken)), f"step {number}: {why}", number)
             found, by = step
             taken.append(by)

@@ -217,7 +217,7 @@ class _GraphComparison:
         if refuted is not None:
             return refuted
         if any(explored.program.machine.warnings for explored in self._explored):
-            return Inclusion(leader, Outcome.UNKNOWN, why="a spec has a likely slip", is_due_to_warning=True)
+            return Inclusion(leader, Outcome.UNKNOWN, why="a spec has a likely mistake", is_due_to_warning=True)
         return Inclusion(leader, Outcome.HOLDS)
 
     def figures(self) -> tuple[dict[str, MostCalls], dict[str, MostCalls]]:

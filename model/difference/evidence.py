@@ -95,8 +95,10 @@ class Inclusion:
             last = f", ending with {self.trace.steps[-1].call}" if self.trace.steps else ""
             return f"Only the {self.side} spec allows a run of {in_steps(len(self.trace))}{last}"
         if self.outcome is Outcome.UNKNOWN:
-            return f"It is unknown whether the {other} spec allows every run of the {self.side} one: {self.why}"
-        return f"The {other} spec allows every run of the {self.side} one"
+            return (
+                f"gangproof cannot tell whether the {other} spec allows every run of the {self.side} spec: {self.why}"
+            )
+        return "The change adds no run" if self.side == "new" else "The change removes no run"
 
 
 class MostCalls(NamedTuple):

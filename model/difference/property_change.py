@@ -48,6 +48,7 @@ class Trend(enum.Enum):
     SAME = "same"
 
 
+_TEXT_OF_CHANGE: Final = {Change.BROKE: "broken", Change.DISAPPEARED: "removed"}
 _TEXT_OF_TREND: Final = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse", Trend.BETTER: "better"}
 
 
@@ -201,15 +202,15 @@ class PropertyChange(AboutOneProperty):
 
     @property
     def description(self) -> str:
-        """The change in a few words, such as "healed", "worse" or "still violated, redefined"."""
-        return self.described(healed=Change.HEALED.value)
+        """The change in a few words, such as "fixed", "worse" or "still violated, redefined"."""
+        return self.described(healed="fixed")
 
     def described(self, *, healed: str) -> str:
-        """Return the `description`, with another phrase for a property that has healed, such as "healed in 3 sets"."""
+        """Return the `description`, with another phrase for a fixed property, such as "fixed in some runs"."""
         if self.change is Change.HEALED:
             phrases = [healed]
         elif self.change is not Change.UNCHANGED or self.old is None or self.new is None:
-            phrases = [self.change.value]
+            phrases = [_TEXT_OF_CHANGE.get(self.change, self.change.value)]
         elif self.old.outcome is not self.new.outcome:
             phrases = [f"was {self.old.outcome.value}"]
         elif self.trend in _TEXT_OF_TREND:

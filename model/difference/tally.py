@@ -201,9 +201,9 @@ class Tally:
         if still is None or still.failures is None:
             return still
         if count := self.count(FactKind.PERHAPS_WORSE, name):
-            limit = f"{in_sets(count)} would each need a diff of their own; give narrower ranges"
+            limit = f"{in_sets(count)} would each need a full comparison, which is too many. Give narrower ranges"
         elif undecided is not None:
-            limit = "it is undecided in another set"
+            limit = "it is undecided in another configuration"
         else:
             return still
         return replace(still, failures=replace(still.failures, trend=Trend.UNKNOWN, limit=limit))
@@ -247,7 +247,7 @@ def as_newly_accepted(found: Difference) -> Difference:
     changes = []
     for name in found.still_violated:
         violation = found.new[name]
-        rejected = PropertyVerdict(name, violation.kind, Outcome.VACUOUS, "the old spec rejects this set")
+        rejected = PropertyVerdict(name, violation.kind, Outcome.VACUOUS, "the old spec rejects this configuration")
         changes.append(PropertyChange(name, rejected, violation))
     return replace(found, properties=tuple(changes), place=replace(found.place, is_newly_accepted=True))
 

@@ -28,6 +28,7 @@ from model.conform.tracking import least_state
 from model.driving.runs import DriverRun
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine
+from model.results.extent import plural_of
 
 _MIN_REFUSALS: Final = 10
 """Refusals in fewer runs may only have come at a bad time."""
@@ -50,8 +51,8 @@ class ConcurrencyLimit(NamedTuple):
     @property
     def declined(self) -> str:
         """The inputs in words, such as ``submit beside another App``."""
-        others = "another" if self.most == 1 else f"{self.most} other elements of"
-        return f"{self.action} beside {others} {self.sort}"
+        others = f"another {self.sort}" if self.most == 1 else f"{self.most} other {plural_of(self.sort)}"
+        return f"{self.action} beside {others}"
 
 
 class _Refusal(NamedTuple):

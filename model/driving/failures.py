@@ -150,7 +150,7 @@ def _step_message(run: DriverRun, divergence: Divergence) -> str:
     assert divergence.nearest
     spec_step, _ = divergence.nearest
     if run.kind is FailureKind.URGENT:
-        return f"the scheduler stopped, although {spec_step} is enabled"
+        return f"the scheduler did not take {spec_step}, although the spec allows it and the driver calls it urgent"
     if divergence.fault:
         return f"in {spec_step}, {divergence.fault}"
     step = call_text(run.exchanges[-1].steps[-1]) if run.exchanges else spec_step
@@ -192,5 +192,5 @@ class SavedRun(msgspec.Struct):
         except msgspec.ValidationError as error:
             raise FileError(f"{file}: not a saved run of a driver: {error}") from None
         if not all(saved.inputs):
-            raise FileError(f"{file}: an input is empty, expected a name and its arguments")
+            raise FileError(f"{file}: an input is empty. Each needs a name and its arguments")
         return saved

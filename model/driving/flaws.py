@@ -210,7 +210,7 @@ class SoughtViolation:
 def unshown_reason(run: DriverRun) -> str:
     """Say why a run of the kind UNSHOWN does not accuse the code, and what would."""
     return (
-        f"the code's steps violate {run.detail} in the spec, but that rests on state which the driver does not report. "
+        f"the code's steps violate {run.detail} in the spec, but the driver reports too little state to confirm that. "
         f"Report {listed_briefly(run.unshown)} in observed()"
     )
 

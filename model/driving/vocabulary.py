@@ -99,7 +99,7 @@ class Vocabulary:
     def _check_declarations(self, first: Reply) -> None:
         if first.inputs is None and first.events is None:
             known = ", ".join(self._actions)
-            raise self._misfit(f"has no inputs; name some of the actions of {self.machine.name}: {known}")
+            raise self._misfit(f"has no inputs. Name some of the actions of {self.machine.name}: {known}")
         self._check_actions(self.unobserved)
         both = set(self.inputs) & set(self.urgent)
         if both:
@@ -186,7 +186,7 @@ class Vocabulary:
         cells = list(self.tracker.masks)
         of_this_variable = [cell for cell in cells if _variable_of(cell) == _variable_of(name)]
         one_of_each_variable = list({_variable_of(cell): cell for cell in cells}.values())
-        known = f"the cells of {self.machine.name} are like {_first_of(of_this_variable or one_of_each_variable)}"
+        known = f"{self.machine.name} has variables such as {_first_of(of_this_variable or one_of_each_variable)}"
         raise UnknownCell(f"the driver {self._driver} observes {name!r}, but {known}")
 
 

@@ -45,8 +45,8 @@ MAY_HIDE_DEADLOCK: Final = (
     f"some steps may change nothing or be a heartbeat, and the prover cannot show that they hide no deadlock. {_ADVICE}"
 )
 MAY_LOOP: Final = (
-    "some step is always possible, but the prover cannot show that every run can still reach the terminal condition. "
-    "A loop, such as a retry, may hide a deadlock. To search for such a loop, run `gangproof check` with --draws 100"
+    "a loop such as a retry may hide a deadlock. Some step is always possible, but the prover cannot show that every "
+    "run can still end. To search for such a loop, run `gangproof check` with --draws 100"
 )
 
 

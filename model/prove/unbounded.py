@@ -125,11 +125,11 @@ class Unbounded:
         semantics = Semantics(self._machine)
         calls = {name: semantics.call(semantics.instances[instance]) for name, instance in failed.items()}
         if ONE_WRITE in calls:
-            return f"needs {ONE_WRITE}, which is not proved: {calls[ONE_WRITE]} may write a cell twice"
+            return f"{calls[ONE_WRITE]} may write a variable twice in one step, which violates {ONE_WRITE}"
         ends = [end for end in self._ends if end.name in calls]
         ends.sort(key=lambda end: _cells(end).isdisjoint(_cells(claim)))
         steps = ", or ".join(f"{calls[end.name]} may take {end.name}" for end in ends[:_MAX_NAMED])
-        return f"needs a range that is not proved: {steps}"
+        return f"a variable may leave its range, since {steps}"
 
 
 def _cells(claim: Claim) -> set[int]:

@@ -48,9 +48,9 @@ class Conformed(Answer, Conformance):
         """0 only if the log conforms, and violates no property."""
         return _EXIT_STATUS[self.ending] or int(bool(self.broken))
 
-    def document(self, *, show_run: bool = False) -> Iterator[Block]:
+    def document(self, *, show_run: bool = False, verbose: bool = False) -> Iterator[Block]:
         """Yield the answer. ``show_run`` adds a run that explains the log."""
-        yield from conformance_blocks(self.machine, self, show_run=show_run)
+        yield from conformance_blocks(self.machine, self, show_run=show_run, verbose=verbose)
         if self.parameters:  # the log may have been audited without a machine
             yield spec_line(self.spec, subject_of(self.machine))
 
@@ -68,16 +68,35 @@ def conform(
     progress: Callable[[int, int, int], None] | None = None,
     **parameters: object,
 ) -> Conformed:
-    """Validate a log against a spec, and report the first divergence.
+    """Check that a spec allows what a log records, and report the first record that it does not allow.
 
-    Given a spec's name and no parameters, logs of YuniKorn and Kubernetes may have any size, and are checked against
-    the life cycle and accounting rules only. Given some parameters, the others are inferred from the log.
+    If you name a bundled spec and give no parameters, a log of YuniKorn or Kubernetes may have any size, but is checked
+    only against the rules for life cycles and sums. If you give some parameters, gangproof infers the others.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a spec's function, or a machine.
+        log: The file with the log, or ``"-"`` for standard input.
+        format: The format of the log, such as ``"jsonl"`` or ``"kubernetes"``. ``"auto"`` detects it.
+        max_candidates: Answer UNKNOWN if more than this many states of the spec fit the log.
+        time_limit: Answer UNKNOWN after this many seconds.
+        progress: A function that is called now and then with three counts, of which the first is the records so far.
+        **parameters: Values for the parameters of the spec, such as ``quota=4``.
+
+    Returns:
+        A result that is true if the log conforms and violates no property. ``ending`` is the verdict, ``divergence``
+        the first record that the spec does not allow, and ``broken`` the properties that the log violates.
+
+    Example:
+        >>> from pathlib import Path
+        >>> _ = Path("log.jsonl").write_text('{"action": "finish", "args": {"a": "job-7"}}')
+        >>> gangproof.conform("gang", "log.jsonl").divergence.where
+        'line 1'
     """
     check_choice("format", format, FORMATS)
     file = Path(log)
     if not (file == Path("-") or file.is_file() or file.is_fifo()):
         problem = "is a directory" if file.is_dir() else "no such file"
-        raise FileError(f"{log}: {problem}; the last argument must be a log")
+        raise FileError(f"{log}: {problem}. The last argument must be a log")
 
     def follow(built: Machine, read: Log) -> Conformance:
         try:
@@ -93,5 +112,5 @@ def conform(
         found = follow(built, logs.read(built, file, format, _READERS))
     used = dict(built.parameters) if followed else {}
     if found.ending is Ending.CONFORMS and first_doubt(built.warnings) is not None:
-        found = replace(found, ending=Ending.UNKNOWN, budget="the spec has a likely slip, and so may allow too much")
+        found = replace(found, ending=Ending.UNKNOWN, budget="the spec has a likely mistake, and so may allow too much")
     return Conformed(**fields_of(found), spec=built.name, parameters=used, machine=built)

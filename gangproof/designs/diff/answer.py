@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 
 from gangproof.designs.blocks import changes_in_force, exclusion_lines, instance_text, warning_lines
 from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
-from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_healed
+from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_fixed
 from gangproof.designs.diff.ranges_counts import examples, property_table
 from gangproof.designs.diff.record import DiffRecord
 from gangproof.designs.diff.runs import (
@@ -23,15 +23,17 @@ from model.difference.facts import Fact, FactKind
 from model.difference.property_change import Trend
 from model.results.doubts import ResultCode
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
-from model.results.wording import format_values
+from model.results.wording import format_values, listed, with_subject
 
 
-def diff_blocks(found: DiffRecord, shown: str | None) -> Iterator[Block]:
+def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
-    sides = map(_side, ("old", "new"), found.names, (found.old, found.new), strict=True)
+    sides = map(
+        functools.partial(_side, verbose=verbose), ("old", "new"), found.names, (found.old, found.new), strict=True
+    )
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *below_headline(found)])
     if found.scopes and not found.draws:
-        yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
+        yield _scope_table(found, verbose=verbose)
     healed = healed_names(found)
     name = shown or found.leading_name
     with_a_run = [
@@ -70,8 +72,9 @@ def diff_blocks(found: DiffRecord, shown: str | None) -> Iterator[Block]:
         if found.draws and runs.outcome is Outcome.HOLDS:
             continue  # the runs of most drawn sets were not compared
         part = found.part_with(runs)
-        yield from inclusion_blocks(part, runs, trace, lead=_scope(found, part) if runs.trace is not None else "")
-        if runs.trace is not None and not begins_with(trace, runs.trace):
+        lead = _scope(found, part) if runs.trace is not None else ""
+        yield from inclusion_blocks(part, runs, trace, lead=lead, verbose=verbose)
+        if runs.trace is not None and not begins_with(trace, runs.trace) and (verbose or trace is None):
             trace = runs.trace  # it is now the run above
     yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
 
@@ -87,7 +90,7 @@ def advice_on_doubt(found: Difference) -> Block:
     in_doubt = (c.name for c in found.properties if c.trend is Trend.UNKNOWN and c.failures and c.failures.added)
     if found.outcome is not Outcome.UNKNOWN or (name := next(in_doubt, None)) is None:
         return ""
-    selecting = "If the new runs only meet that fault, name the other properties with"
+    selecting = "If you know that the new runs fail only for the old reason, select the other properties with"
     return Lines(
         [
             f"To decide, repair the old fault of {name} in both specs, and compare them again.",
@@ -98,13 +101,15 @@ def advice_on_doubt(found: Difference) -> Block:
 
 def other_violations(found: Difference, shown: str | None) -> Block:
     """Name the properties that the new spec violates, other than the one whose run is ``shown``."""
-    others = [c.name + " (old statement)" * c.holds_only_as_restated for c in found.counterexamples if c.name != shown]
+    others = [
+        c.name + " (by its old definition)" * c.holds_only_as_restated for c in found.counterexamples if c.name != shown
+    ]
     if not others:
         return ""
     return Hint(
-        f"{'Also violated' if shown else 'Violated in both'}: {', '.join(others)}",
-        command="--property NAME shows the trace",
-        python="text(NAME) shows the trace",
+        f"{'The new spec also violates' if shown else 'Both specs violate'} {listed(others)}",
+        command="To see such a run, add --property NAME",
+        python="To see such a run, print result.text(NAME)",
     )
 
 
@@ -112,7 +117,7 @@ def other_runs(found: DiffRecord, *, failing: str | None, healed: str | None) ->
     """Yield the runs of the other properties, folded away."""
     for change in found.counterexamples:
         if change.name != failing:
-            part, statement = found.part_with(change.new), "the old statement of " * change.holds_only_as_restated
+            part, statement = found.part_with(change.new), "the old definition of " * change.holds_only_as_restated
             blocks = functools.partial(_placed, found, part, failing_run, change.name)
             yield Details(f"The counterexample to {statement}{change.name}", blocks)
     for name in healed_names(found):
@@ -132,14 +137,13 @@ def notes(found: Difference) -> Iterator[Block]:
     yield changes_in_force(list(changes))
     yield warning_lines(warning for warning in found.warnings if warning.code is not ResultCode.NO_EFFECT)
     if found.lost_actions:
-        names = ", ".join(found.lost_actions)
-        yield f"No run of the new spec has {names}. If that is meant, excuse it with m.excuse."
+        yield f"If {listed(found.lost_actions)} need not happen any more, say so with m.excuse in the new spec."
 
 
-def _side(side: str, name: str, verdict: Verdict) -> str:
-    states = counted(verdict.coverage.distinct_states, "state")
-    about = f"{states}; {verdict.background.about}" if verdict.background.about else states
-    return f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})"
+def _side(side: str, name: str, verdict: Verdict, *, verbose: bool) -> str:
+    states = counted(verdict.coverage.distinct_states, "state") if verbose else ""
+    about = "; ".join(filter(None, [states, verdict.background.about]))
+    return with_subject(f"{side}: {instance_text(name, verdict.changed_parameters)}", about)
 
 
 def below_headline(found: DiffRecord) -> Iterator[Block]:
@@ -162,15 +166,17 @@ def _counts_of_draws(found: DiffRecord, told: list[Fact]) -> Iterator[Block]:
         return
     headings, rows = property_table(found.counts)
     if rows:
-        yield Lines([f"Of {costed_sets(found)}:", Table(headings, rows)])
+        yield Lines([f"This table counts {costed_sets(found)}:", Table(headings, rows)])
         yield Lines(list(examples(found.counts, found.where, told=told)))
 
 
-def _scope_rows(found: Difference) -> Iterator[tuple[str, ...]]:
+def _scope_table(found: Difference, *, verbose: bool) -> Table:
+    rows = []
     for part in found.scopes:
         if part.place.scope is not None:
-            states = (f"{side.coverage.distinct_states:,}" for side in (part.old, part.new))
-            yield part.place.scope.name, *states, effect_in_scope(part)
+            states = [f"{side.coverage.distinct_states:,}" for side in (part.old, part.new) if verbose]
+            rows.append((part.place.scope.name, *states, effect_in_scope(part)))
+    return Table(("configuration", *(("old states", "new states") if verbose else ()), "result"), rows)
 
 
 def _scope(found: Difference, part: Difference) -> str:
@@ -179,21 +185,21 @@ def _scope(found: Difference, part: Difference) -> str:
     if part.place.command:
         return f"At {format_values(part.point)}:"
     values = format_values(part.new.changed_parameters)
-    return f"In the scope {part.place.scope.name}, at {values}:" if values else "At the default values:"
+    return f"In the configuration {part.place.scope.name}, at {values}:" if values else "At the default values:"
 
 
 def _properties(found: Difference) -> Iterator[Block]:
     rows = []
     for change in found.notable:
         new = change.new if change.old_statement is None else change.old_statement
-        description = change.described(healed=how_far_healed(found, change.name))
+        description = change.described(healed=f"fixed{how_far_fixed(found, change.name)}")
         rows.append((change.name, _status(change.old), _status(new), description))
         if change.old_statement is not None:
-            rows.append(("... as restated", "-", _status(change.new_statement), ""))
+            rows.append(("... as redefined", "-", _status(change.new_statement), ""))
     yield Table(("property", "old", "new", "change"), rows)
     counted_above = [name for name, *_ in property_table(found.counts)[1]] if found.counts else []
     if others := len({change.name for change in found.properties} - {c.name for c in found.notable} - {*counted_above}):
-        yield f"{counted(others, 'other property holds', 'other properties hold')} in both."
+        yield f"{counted(others, 'other property holds', 'other properties hold')} in both specs."
 
 
 def _status(verdict: PropertyVerdict | None) -> Status | str:

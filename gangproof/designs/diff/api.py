@@ -50,21 +50,42 @@ def diff(
     stop: Callable[[], bool] | None = None,
     **parameters: object,
 ) -> Diffed:
-    """Report what a change breaks, heals, or makes worse or better, and what it costs.
+    """Compare two specs, and report what the change fixes, what it breaks and what it costs.
 
-    A variation alone is compared with its base. A parameter goes to each spec that has it;
-    ``old_parameters`` and ``new_parameters`` are for one side, and compare a single spec with itself.
-    ``only`` names the properties that count, as in `check`.
-    ``scopes`` also compares the specs in each scope that either declares. ``time_limit`` is for all.
-    Without it and without sizes, a short search of those scopes adds ``warnings`` and ``broken_scopes``.
-    ``draws`` compares those scopes, and then seeks worse and better sets among that many drawn ones, as in `check`.
-    A parameter may be a `Between`. The result then has ``ranges``, which counts the sets in which each property has
-    healed or broken, and ``rows()``. ``assume`` leaves out the sets for which it is false, as in `check`.
+    Args:
+        old: The spec before the change: a bundled name, ``"FILE.py:FUNCTION"``, a function or a machine. If you give
+            only one spec, it must be a variation, and is compared with the spec that it varies.
+        new: The spec after the change.
+        old_parameters: Values for the old spec only. With these, a single spec is compared with itself.
+        new_parameters: Values for the new spec only, such as ``{"quota": 2}``.
+        only: The properties that decide the answer, as a list or separated by commas.
+        scopes: Compare the specs in full in each configuration that either declares. Without this option and without
+            sizes, those configurations get only a short search for faults of the change.
+        draws: Compare the declared configurations, and then try about this many random ones.
+        assume: With ``draws`` or a range, a condition such as ``"size <= quota"``. The comparison leaves out the
+            configurations in which it is false.
+        refines: Check that the old spec allows each step of the new one. Variables correspond by name.
+        mapping: Like ``refines``, with variables of the old spec in terms of the new one, as in
+            ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``.
+        max_states: Answer UNKNOWN after this many states of either spec.
+        max_memory: Answer UNKNOWN at this use of memory, in bytes or as text such as ``"4G"``.
+        time_limit: Answer UNKNOWN after this many seconds in all.
+        html: A file for a page that steps through the runs.
+        html_for: The property whose run comes first on that page.
+        progress: A function that is called now and then with the progress of the search.
+        stop: A function that is called often. The search stops when it returns true.
+        **parameters: Values for each spec that has the parameter. A `Between` compares every value of a range.
 
-    With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
-    terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
-    those of the same name. ``html`` is a file for a page that steps through the runs. It leads with that of the
-    property ``html_for``.
+    Returns:
+        A result that is true if nothing got worse. ``broke``, ``healed``, ``worse``, ``better`` and ``still_violated``
+        name properties, and ``result[NAME]`` says what became of one. ``totals`` and ``most_calls`` have the costs, and
+        ``broken_scopes`` the declared configurations with a fault. ``markdown()`` returns a comment to post. With a
+        range, ``ranges`` has the counts, and ``rows()`` returns a row for each configuration.
+
+    Example:
+        >>> change = gangproof.vary("reservation").drop_guard("admit", "one_at_a_time")
+        >>> "quota_never_exceeded" in gangproof.diff(change).broke
+        True
     """
     check_limits(max_states=max_states, time_limit=time_limit)
     if new is None and (old_parameters or new_parameters):

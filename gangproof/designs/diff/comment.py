@@ -31,15 +31,15 @@ from model.results.trace import NamedState, Trace, show
 from model.results.wording import format_values, listed_briefly
 
 _SECTIONS: Final = {
-    "What it repairs": {FactKind.HEALED: "no longer fails", FactKind.BETTER: "still fails, but in fewer runs"},
-    "What it breaks": {
+    "What the change fixes": {FactKind.HEALED: "no longer fails", FactKind.BETTER: "still fails, but in fewer runs"},
+    "What the change breaks": {
         FactKind.BROKE: "now fails",
         FactKind.ADDED: "is new, and fails",
         FactKind.WORSE: "failed before, and now fails in a new way",
-        FactKind.PERHAPS_WORSE: "fails in both, and may have become worse",
+        FactKind.PERHAPS_WORSE: "fails before and after the change, and may have become worse",
         FactKind.BECAME_VACUOUS: "is no longer tested by any run",
     },
-    "What still fails": {FactKind.STILL: "fails in both"},
+    "What still fails": {FactKind.STILL: "fails before and after the change"},
 }
 """The sentence for each kind of fact about a property, by heading."""
 _MAX_ROWS: Final = 12
@@ -61,9 +61,14 @@ def comment_blocks(
         if items := list(_items(found, tally, sentences)):
             yield from (Heading(heading), Bullets(items))
         elif FactKind.STILL not in sentences:
-            yield from (Heading(heading), "None of the checked properties." if is_complete else "Nothing so far.")
+            yield from (
+                Heading(heading),
+                "None of the checked properties."
+                if is_complete
+                else "Nothing was found, but the search is incomplete.",
+            )
     if found.refines is None:
-        yield from (Heading("What it costs"), costs)
+        yield from (Heading("What the change costs"), costs)
     yield from _one_run(found, shown)
     yield from notes(found)
 
@@ -101,14 +106,16 @@ def _items(found: DiffRecord, tally: Tally, sentences: dict[FactKind, str]) -> I
                 continue
             place = _where(example) if tally.sets > 1 else ""
             # With ranges, only the example of BETTER is certain.
-            share = "" if kind is FactKind.BETTER or not place else f" in {counts[name]:,} of {tally.sets:,} sets"
+            share = (
+                "" if kind is FactKind.BETTER or not place else f" in {counts[name]:,} of {tally.sets:,} configurations"
+            )
             where = f"{share}, for example {place}" if place else ""
             claim = "" if name in described else _claim(example, name)
             described.add(name)
-            yield f"{name} {sentence}{where}." + (f" It says: {claim}" if claim else "")
+            yield f"{name} {sentence}{where}." + (f" This property requires: {claim}" if claim else "")
     if FactKind.BROKE in sentences:
         for name in tally.of(FactKind.FAULT_IN_ADDED_SET) or (name for name in found.broke if name not in described):
-            yield f"{name} fails in a set that only the new model accepts."
+            yield f"{name} fails in a configuration that only the new model accepts."
 
 
 def _is_told_elsewhere(tally: Tally, kind: FactKind, name: str) -> bool:
@@ -163,7 +170,7 @@ def _other_runs(found: DiffRecord, told: Trace) -> Iterator[str]:
     for runs in found.comparisons:
         if runs.trace is not None and runs.trace.steps and not begins_with(told, runs.trace):
             calls = calls_text([step.call for step in runs.trace.steps])
-            yield f"This is possible only {'before' if runs.side == 'old' else 'after'} the change: {calls}."
+            yield f"This run is possible only {'before' if runs.side == 'old' else 'after'} the change: {calls}."
 
 
 def _run(
@@ -173,7 +180,7 @@ def _run(
         yield f"This run is {_where(part)}."
     if trace.story is not None:
         yield constants_of(trace.story)
-    yield _steps(trace, machine) if trace.steps else "It fails in the initial state."
+    yield _steps(trace, machine) if trace.steps else "The property fails in the initial state."
     ending = "Then nothing more can happen." if trace.violated == DEADLOCK_FREE and trace.loop_start is None else ""
     yield " ".join(filter(None, [ending, f"{parting.sentence}." if parting else ""]))
 

@@ -17,7 +17,7 @@ _MAX_ACTIONS: Final = 5
 """When a loop comes or goes, the figures of all its actions change."""
 _MAX_ACTIONS_OF_MANY_SETS: Final = 3
 """Each may have two rows, and each row names its set."""
-_HEADINGS: Final = ("in one run, at most", "before", "after")
+_HEADINGS: Final = ("most in one run", "before", "after")
 
 
 def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = False) -> Block:
@@ -44,10 +44,13 @@ def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = Fals
             return Table((*_HEADINGS, "where"), rows)
         return Table(_HEADINGS, [(name, *map(figure_text, figures[name])) for name in names])
 
-    blocks: list[Block] = [f"The greatest changes in {among}:" if among and shown else "", table(shown)]
+    kinds = {"what a run costs": bool(named), "how often an action happens": len(shown) > len(named)}
+    what = " and ".join(kind for kind, is_shown in kinds.items() if is_shown)
+    caption = f"This table shows {what} in the worst case{f', among {among}' if among else ''}:"
+    blocks: list[Block] = [caption if shown else "", table(shown)]
     if others := [name for name in actions if name not in shown]:
-        more = f"and {counted(len(others), 'other action')}"
-        how = Hint(f"... {more}", command="--json lists all", python="most_calls lists all")
+        more = counted(len(others), "other action")
+        how = Hint(f"The table omits {more}", command="For all, add --json", python="For all, see most_calls")
         blocks += [Only(~Medium.PAGE, [how]), Only(Medium.PAGE, [Details(more, lambda: [table(others)])])]
     if same := [name for name in found.totals if name not in figures]:
         blocks.append(f"{listed(same)} {'is' if len(same) == 1 else 'are'} the same in {among}.")
@@ -56,14 +59,14 @@ def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = Fals
 
 def _row(found: DiffRecord, shift: Shift) -> tuple[str, ...]:
     direction = "rises" if shift.figures.increase > 0 else "falls"
-    where = f"{direction} in {in_sets(shift.sets)}; most {found.where(shift.example)}"
+    where = f"{direction} in {in_sets(shift.sets)}, most {found.where(shift.example)}"
     return shift.name, *map(figure_text, shift.figures), where
 
 
 def costed_sets(found: DiffRecord) -> str:
     """Name the sets whose figures are known, or nothing for a diff of one set."""
     if found.draws is not None and found.counts is not None and found.counts.sets > 1:
-        return f"the {in_sets(found.counts.sets)} that had a diff of their own"
+        return f"the {in_sets(found.counts.sets)} that were compared in full"
     return in_sets(sum(bool(part.most_calls) for part in found.scopes)) if len(found.scopes) > 1 else ""
 
 
@@ -71,5 +74,5 @@ def same_costs(found: DiffRecord) -> str:
     """Say so if the runs differ and no figure does. Otherwise a reader may think that the figures are unknown."""
     is_known = not found.draws and all(part.most_calls for part in found.scopes or [found])
     if is_known and not found.costs and any(runs.trace is not None for runs in found.comparisons):
-        return "Each action can happen as often in one run as before."
+        return "The change does not alter how often an action can happen in one run."
     return ""

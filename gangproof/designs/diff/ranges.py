@@ -45,7 +45,9 @@ def diff_ranges(
     old = _question(sides[0]) if len(sides) == 2 else replace(new, build=base.build)
     for name in old.ranges.keys() & new.ranges.keys():
         if old.ranges[name] != new.ranges[name]:
-            raise UsageError(f"{name} has another range in each spec; give one range for both, or one of them a value")
+            raise UsageError(
+                f"{name} has a different range in each spec. Give one range for both, or give one spec a single value"
+            )
     judge = functools.partial(difference_in_ranges, compare=compare, names=names, typical=typical)
     pair, assumption = SpecPair(old, new), None if assume is None else Assumption.of(assume)
     found = judge(_assuming(pair, sides, assumption) if assumption else pair, budget=budget)

@@ -43,12 +43,12 @@ def ranges_blocks(found: RangesDiffRecord, shown: str | None) -> Iterator[Block]
         part = found.part_with(found[name].latest)
         yield from failing_run(part, name, lead=Lines([f"{lead_in(found, name)}."]), is_in_headline=True)
         yield _edits(part)
-        yield Section("To repeat it:", [Code(found.command_of(part, name))])
+        yield Section("To see this run again, use:", [Code(found.command_of(part, name))])
         yield advice_on_doubt(found)
         yield other_violations(found, name)
     elif (example := found.example_of_cost) is not None:
         yield _edits(example)
-        yield Section("To see that lost run:", [Code(found.command_of(example))])
+        yield Section("To see that forbidden run, use:", [Code(found.command_of(example))])
     yield from notes(found)
     yield from other_runs(found, failing=name, healed=None)
 
@@ -61,14 +61,14 @@ def ranges_comment(found: RangesDiffRecord, shown: str | None) -> Iterator[Block
     yield from comment_blocks(found, shown, first_lines=first_lines, costs=costs)
     if name := shown or found.leading_name:
         yield Section(
-            f"To repeat the violation of {name}:", [Code(found.command_of(found.part_with(found[name].latest), name))]
+            f"To see the violation of {name}, run:", [Code(found.command_of(found.part_with(found[name].latest), name))]
         )
 
 
 def _costed_sets(changes: RangeCounts) -> str:
     if changes.costed == changes.covered.searched and not changes.ended_by:
         return changes.covered.share_searched
-    return f"the {in_sets(changes.costed)} that had a diff of their own"
+    return f"the {in_sets(changes.costed)} that were compared in full"
 
 
 def _first_gain(found: RangesDiffRecord) -> Fact | None:
@@ -86,4 +86,4 @@ def _edits(part: Difference) -> Block:
     edits = Patch([(edit.title, edit.lines) for edit in part.effect.edits])
     if to_text([edits]).count("\n") < _MAX_EDIT_LINES:
         return edits
-    return Lines([f"Changed: {listed_briefly([f'{edit.kind} {edit.name}' for edit in part.effect.edits])}."])
+    return Lines([f"The change affects {listed_briefly([f'{edit.kind} {edit.name}' for edit in part.effect.edits])}."])

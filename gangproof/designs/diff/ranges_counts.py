@@ -14,7 +14,7 @@ from model.parameters.points import Point
 from model.results.covered import in_sets
 from model.results.wording import format_values, listed
 
-_USUAL_HEADINGS: Final = ("healed", "broke", "still violated")
+_USUAL_HEADINGS: Final = ("fixed", "broken", "still violated")
 _VERBS: Final = {FactKind.HEALED: "no longer fails", FactKind.BROKE: "breaks", FactKind.WORSE: "gets worse"}
 
 
@@ -22,8 +22,8 @@ def property_table(changes: Tally) -> tuple[list[str], list[list[str]]]:
     """The headings, and a row for each property that has changed or is violated. No set is in two columns."""
     worse, perhaps_worse = Counter(changes.of(FactKind.WORSE)), Counter(changes.of(FactKind.PERHAPS_WORSE))
     counts = {
-        "healed": Counter(changes.of(FactKind.HEALED)) - Counter(changes.of(FactKind.EMPTIED)),
-        "broke": Counter(changes.of(FactKind.BROKE)),
+        "fixed": Counter(changes.of(FactKind.HEALED)) - Counter(changes.of(FactKind.EMPTIED)),
+        "broken": Counter(changes.of(FactKind.BROKE)),
         "worse": worse,
         "perhaps worse": perhaps_worse,
         "still violated": Counter(changes.of(FactKind.STILL)) - worse - perhaps_worse,
@@ -56,9 +56,9 @@ def remarks(changes: RangeCounts) -> Iterator[str]:
     for name, side in changes.one_sided.items():
         yield f"The range of {name} applies only to the {side} spec."
     if shared := [name for name, lengths in changes.covered.lengths.items() if max(lengths) == 1]:
-        yield f"All elements share one value of {listed(shared)}."
+        yield f"In each configuration, {listed(shared)} has one value for all. To vary them separately, give a list."
     for name, count in changes.of(FactKind.ONLY_AS_RESTATED).items():
-        yield f"{name} is restated. In {in_sets(count)}, the new spec violates only its old statement."
+        yield f"The change redefines {name}. In {in_sets(count)}, the new spec violates only the old definition."
     for name, count in changes.of(FactKind.ADDED).items():
         yield f"{name} is new, and is violated in {in_sets(count)}."
     for name, count in changes.of(FactKind.REMOVED).items():
@@ -77,25 +77,25 @@ def cost_in_sound_sets(changes: RangeCounts) -> Iterator[str]:
     turned_away = changes.only_old - changes.count(FactKind.FAULT_IN_DROPPED_SET)
     if not (sound or turned_away):
         if not changes.ended_by:
-            yield "The old spec has a fault in every set, so there is no cost to count."
+            yield "The old spec fails in every configuration, so the change restricts none that worked."
         return
-    sets = f"{in_sets(sound)} {'so far ' if changes.ended_by else ''}that had no fault"
+    sets = f"{in_sets(sound)} {'so far ' if changes.ended_by else ''}in which the old spec had no violation"
     if changes.loses_run or changes.ended_by or turned_away:
-        lose = f"{changes.loses_run:,} {'loses' if changes.loses_run == 1 else 'lose'} a run"
-        yield f"Of the {sets}{' and that both specs accept' if turned_away else ''}, {lose}."
+        removes = f"the change forbids some run in {changes.loses_run:,}"
+        yield f"Of the {sets}{' and that both specs accept' if turned_away else ''}, {removes}."
     else:
-        yield f"It removes no run where nothing was wrong, in the {sets}."
+        yield f"The change forbids no run in the {sets}."
     actions = defaultdict(list)
     for name, count in changes.loses_action.items():
         actions[count].append(name)
     for count in sorted(actions, reverse=True):
-        yield f"In {count:,}, {listed(actions[count])} can no longer happen."
+        yield f"In {count:,} of them, {listed(actions[count])} can no longer happen."
     if gains:
-        yield f"In {gains:,}, the new spec allows a run that the old one does not."
+        yield f"In {gains:,} of them, the new spec allows a run that the old one does not."
     if (example := changes.tally.examples.get(Fact(FactKind.LOSES_RUN))) is not None:
         yield _lost_run(changes, example)
     if turned_away:
-        yield f"The new spec rejects {in_sets(turned_away)} that had no fault, and so removes every run there."
+        yield f"The new spec rejects {in_sets(turned_away)} in which the old spec had no violation."
 
 
 def _lost_run(changes: RangeCounts, example: Difference) -> str:
@@ -105,8 +105,8 @@ def _lost_run(changes: RangeCounts, example: Difference) -> str:
         if name in example.totals:
             continue
         if after and (before is None or after < before):
-            earlier = "had no limit" if before is None else f"was {before:,}"
-            return f"For example, {where}, {name} happens at most {counted(after, 'time')}; that {earlier}."
+            earlier = "it had no limit" if before is None else f"the most was {before:,}"
+            return f"For example, {where}, {name} happens at most {counted(after, 'time')}. Before, {earlier}."
     if example.only_old is not None and (run := example.only_old.trace) is not None and run.steps:
-        return f"One lost run ends with {run.steps[-1].call}, {where}."
-    return f"One lost run has another initial state, {where}."
+        return f"For example, {where}, a forbidden run ends with {run.steps[-1].call}."
+    return f"For example, {where}, the new spec starts in another state."

@@ -13,6 +13,7 @@ from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.property_change import Change, Trend
 from model.difference.result import Difference
 from model.results.covered import in_sets
+from model.results.extent import elements_text
 from model.results.verdict import Outcome
 from model.results.wording import listed, listed_briefly
 
@@ -27,8 +28,9 @@ def label(found: DifferenceInRanges) -> str:
 
 
 def reason(found: DifferenceInRanges) -> str:
-    """What the change heals and breaks, and what makes that mean less."""
-    return ". ".join([headline.with_assumption(_finding(found), found), *_reservations(found)])
+    """What the change fixes and breaks, and what makes that mean less."""
+    first, *others = _finding(found)
+    return headline.as_sentences([headline.with_assumption(first, found), *others, *_reservations(found)])
 
 
 def extent(found: DifferenceInRanges) -> str:
@@ -37,7 +39,7 @@ def extent(found: DifferenceInRanges) -> str:
     count = covered.share_searched
     accepted = " that are left" if covered.assumption else " that both specs accept"
     accepted = accepted if covered.rejected else ""
-    sizes = listed([f"{size} {sort}" for sort, size in covered.sizes.items()])
+    sizes = listed([elements_text(size, sort) for sort, size in covered.sizes.items()])
     return f"This covers {count} of {covered.ranges_text}{accepted}{f', with {sizes}' if sizes else ''}."
 
 
@@ -63,7 +65,7 @@ def lead_in(found: DifferenceInRanges, name: str) -> str:
     if part.place.is_newly_accepted:
         return f"{name} is violated {place}, which only the old spec rejects"
     if part[name].holds_only_as_restated:
-        return f"The old statement of {name} is violated {place}"
+        return f"The old definition of {name} is violated {place}"
     if change.loses_success:
         return f"{name} fails for certain where the old spec can succeed, {place}"
     if change.trend is Trend.WORSE:
@@ -77,27 +79,25 @@ def lead_in(found: DifferenceInRanges, name: str) -> str:
     return f"{name} is not violated {place}"
 
 
-def _finding(found: DifferenceInRanges) -> str:
+def _finding(found: DifferenceInRanges) -> list[str]:
     gains = list(_gains(found))
     if found.outcome is Outcome.VIOLATED:
         finding = ", but ".join(" and ".join(phrases) for phrases in (gains, list(_losses(found))) if phrases)
     elif found.outcome is Outcome.HOLDS:
-        finding = ", and ".join(
-            [*gains, "breaks no selected property" if found.new.selection.names else "breaks nothing"]
-        )
+        finding = ", and ".join([*gains, headline.breaks_nothing(found)])
     else:
-        return headline.finding(found, [f"the change {gain}" for gain in gains])
-    return "; ".join([f"the change {finding}", *headline.perhaps_worse(found), *headline.unhealed(found)])
+        return headline.finding(found, gains)
+    return [f"the change {finding}", *headline.perhaps_worse(found), *headline.unhealed(found)]
 
 
 def _gains(found: DifferenceInRanges) -> Iterator[str]:
     if found.ranges.ended_by:
-        yield from [f"heals {listed_briefly(_healed(found))} in some sets"] if _healed(found) else []
+        yield from [f"fixes {listed_briefly(_healed(found))} in some configurations"] if _healed(found) else []
         return
     if wholly := [name for name in _healed(found) if name in found.healed]:
-        yield f"heals {listed_briefly(wholly)}"
+        yield f"fixes {listed_briefly(wholly)}"
     if partly := [name for name in _healed(found) if name in found.still_violated]:
-        yield f"heals {listed_briefly(partly)} in some sets"
+        yield f"fixes {listed_briefly(partly)} in some configurations"
 
 
 def _losses(found: DifferenceInRanges) -> Iterator[str]:
@@ -105,7 +105,7 @@ def _losses(found: DifferenceInRanges) -> Iterator[str]:
     if broken := [name for name in names if name not in (*found.added, *found.worse)]:
         yield f"breaks {listed_briefly(broken)}"
     if added := [name for name in names if name in found.added]:
-        yield f"violates the new {listed_briefly(added)}"
+        yield f"adds {listed_briefly(added)}, which is violated"
     if worse := [name for name in names if name in found.worse]:
         yield f"makes {listed_briefly(worse)} worse"
 
@@ -129,25 +129,25 @@ def _healed_as_redefined(found: DifferenceInRanges) -> list[str]:
 def _reservations(found: DifferenceInRanges) -> Iterator[str]:
     changes = found.ranges
     if changes.ended_by and found.outcome is Outcome.VIOLATED:
-        yield f"The counts are incomplete: {changes.ended_by}"
+        yield f"The counts are incomplete, because the search stopped early: {changes.ended_by}"
     for name, why in changes.tally.unsettled.items():
-        yield f"{name} is undecided, because {why}"
+        yield f"The effect on {name} is undecided, because {why}"
     for name, count in changes.of(FactKind.HOLLOW).items():
         why = "only because it is no longer tested" if changes.count(FactKind.EMPTIED, name) else headline.HOLLOW
-        yield f"In {count:,} of {in_sets(changes.count(FactKind.HEALED, name))}, {name} has healed {why}"
+        yield f"In {count:,} of {in_sets(changes.count(FactKind.HEALED, name))}, {name} now holds {why}"
     held = Counter(changes.of(FactKind.BECAME_VACUOUS)) - Counter(changes.of(FactKind.EMPTIED))
     if untested := [f"{name} in {in_sets(count)}" for name, count in held.items() if name not in found.became_vacuous]:
-        yield f"No longer reached or tested: {listed_briefly(untested)}"
+        yield f"After the change, no run tests {listed_briefly(untested)}"
     if names := _healed_as_redefined(found):
-        yield f"Healed only as redefined, without a check of the old statement: {listed_briefly(names)}"
+        yield f"The change redefines {listed_briefly(names)}, and gangproof could not check the old definition"
     if rejected := changes.only_old:
         faulty = changes.count(FactKind.FAULT_IN_DROPPED_SET)
-        uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""
+        uncounted = f". The old spec fails in {faulty:,} of them, which do not count as fixed" if faulty else ""
         yield f"The new spec rejects {in_sets(rejected)} that the old one accepts{uncounted}"
     if found.has_unknown_bases:
-        yield "The variation rejects some sets, and its base may accept them; to count those, name both specs"
+        yield "The new spec rejects some configurations that the old one may accept. To count them, name both specs"
     if found.outcome is Outcome.VACUOUS and changes.only_new:
-        yield "This is said of the sets that both specs accept; the others were searched only for faults"
+        yield "That is true where both specs accept the values. Elsewhere, gangproof searched only for violations"
     if found.outcome is Outcome.HOLDS and changes.covered.omitted_defaults:
         yield changes.covered.omitted_defaults
     if found.effect.is_none:

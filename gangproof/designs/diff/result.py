@@ -39,24 +39,26 @@ class Diffed(Answer, DiffRecord):
 
     def remark_on(self, change: PropertyChange) -> str:
         """What became of a property in the other sets, for a report that has only the one of ``change``."""
-        return "" if change.elsewhere is None else f"Elsewhere: {change.elsewhere.description}"
+        return "" if change.elsewhere is None else f"In another configuration: {change.elsewhere.description}"
 
     @searched_rows
     def rows(self, *, time_limit: float | None = None) -> list[Row]:
         """With ranges, one row for each set."""
         raise UsageError("`rows` needs a diff with a range, as in quota=gangproof.Between(1, 6)")
 
-    def document(self, *, shown: str | None = None, is_comment: bool = False) -> Iterator[Block]:
+    def document(self, *, shown: str | None = None, is_comment: bool = False, verbose: bool = False) -> Iterator[Block]:
         """Yield the answer or the comment, with the new spec's run for the property ``shown``."""
         if not is_comment:
-            return diff_blocks(self, shown)
+            return diff_blocks(self, shown, verbose=verbose)
         table = cost_table(self, costed_sets(self), prefers_named=True)
-        costs = table if to_text([table]) else same_costs(self) or "No figure that is known has changed."
+        costs = (
+            table if to_text([table]) else same_costs(self) or "The comparison found no change in what a run can cost."
+        )
         return comment_blocks(self, shown, first_lines=list(below_headline(self)), costs=costs)
 
-    def text(self, name: str | None = None) -> str:
+    def text(self, name: str | None = None, *, verbose: bool = False) -> str:
         """Return the answer of the command. It has the run of the property ``name``, or the one that matters most."""
-        return to_text(with_warnings(self, shown=name))
+        return to_text(with_warnings(self, shown=name, verbose=verbose))
 
     def markdown(self, name: str | None = None) -> str:
         """Return a comment that is fit to post: what the change repairs, breaks and costs, with one run."""
@@ -89,7 +91,7 @@ class DiffedInRanges(Diffed, RangesDiffRecord):
         cells = [f"{heading} in {count}" for heading, count in zip(headings, counts, strict=False) if count != "0"]
         return f"Of {in_sets(self.ranges.covered.searched)}: {', '.join(cells)}" if cells else ""
 
-    def document(self, *, shown: str | None = None, is_comment: bool = False) -> Iterator[Block]:
+    def document(self, *, shown: str | None = None, is_comment: bool = False, verbose: bool = False) -> Iterator[Block]:
         return ranges_comment(self, shown) if is_comment else ranges_blocks(self, shown)
 
 

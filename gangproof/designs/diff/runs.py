@@ -6,8 +6,10 @@ from dataclasses import replace
 
 from gangproof.designs.blocks import claim_sentences
 from gangproof.designs.check.costs import calls_text
+from gangproof.designs.diff.headline import where
 from gangproof.designs.diff.pictures import both_sides
 from gangproof.output.document import Block, Fact, Facts, Lines, Medium, Only
+from gangproof.runtime.english import capitalised
 from model.difference import Difference, Inclusion
 from model.difference.evidence import Parting
 from model.difference.parting import parting
@@ -21,10 +23,10 @@ def failing_run(part: Difference, name: str, *, lead: Block = "", is_in_headline
     """Yield the new spec's run for the property ``name``, after ``lead``. Say where the old spec differs."""
     change = part[name]
     verdict = change.latest
-    statement = "the old statement of " if verdict is change.old_statement else ""
+    statement = "the old definition of " if verdict is change.old_statement else ""
     introduction = [lead]
     if statement and not is_in_headline:
-        introduction.append(f"This run is about {name} as the old spec states it.")
+        introduction.append(f"This run is about {name} as the old spec defines it.")
     introduction.append(Lines(claim_sentences(verdict, is_in_headline=is_in_headline)))
     if verdict.trace is None:
         yield from introduction
@@ -32,11 +34,11 @@ def failing_run(part: Difference, name: str, *, lead: Block = "", is_in_headline
         verb = "violates" if verdict.outcome is Outcome.VIOLATED else "reaches"
         yield _drawn(part, verdict.trace, "new", f"A run of the new spec that {verb} {statement}{name}", introduction)
     if verdict.note is not None:
-        yield f"Note on this trace: {verdict.note}."
+        yield f"Note on this run: {verdict.note}."
     if change.failures is not None and (added := change.failures.added) is not None:
         yield _parting_lines(added.parting, with_facts=not _has_facts(added.trace, added.parting))
         if added.has_shared_end:
-            yield "The old spec can reach the same failing state, so only the way there is new."
+            yield "The old spec can reach the same failing state, so only the steps that lead there are new."
 
 
 def healed_run(part: Difference, name: str, *, lead: Block = "") -> Iterator[Block]:
@@ -45,7 +47,7 @@ def healed_run(part: Difference, name: str, *, lead: Block = "") -> Iterator[Blo
     if change.old is None or (trace := change.healed_run) is None:
         return
     sentence = f"This run of the old spec violates {name}"
-    sentence += "." if change.gains_success else ", and no longer does so."
+    sentence += "." if change.gains_success else ", and the change repairs that."
     claim = Lines([sentence, *claim_sentences(replace(change.old, trace=trace), is_in_headline=True)])
     yield _drawn(part, trace, "old", f"A run of the old spec that violates {name}", [lead, claim])
     if (found := healing(part, name, trace)) is not None:
@@ -58,7 +60,7 @@ def healed_briefly(part: Difference, name: str, place: str = "") -> Block:
         return ""
     found = healing(part, name, trace)
     if part[name].gains_success:
-        lead = " ".join(filter(None, (f"{name} no longer fails for certain", place))) + "."
+        lead = " ".join(filter(None, (f"{name} is no longer certain to fail", place))) + "."
         return Lines([lead])
     lead = " ".join(filter(None, (f"{name} no longer fails", place, _calls(trace)))) + "."
     return Lines([lead] if found is None else [lead, _parting_lines(found, with_facts=False)])
@@ -70,13 +72,25 @@ def still_failing_briefly(part: Difference, name: str) -> str:
     return "" if trace is None else f"{name} still fails {_calls(trace)}."
 
 
-def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None, *, lead: Block) -> Iterator[Block]:
-    """Yield whether one spec has every run of the other, and if not, a run that it lacks."""
+def inclusion_blocks(
+    part: Difference, runs: Inclusion, shown: Trace | None, *, lead: Block, verbose: bool
+) -> Iterator[Block]:
+    """Yield whether one spec has every run of the other, and if not, a run that it lacks.
+
+    After a run that is ``shown``, another one gets only a sentence, unless it is the answer or that is ``verbose``.
+    """
     if runs.trace is None or runs.parting is None:
         yield from (lead, f"{runs.summary}.")
     elif shown is not None and begins_with(shown, runs.trace):
-        how = "the same steps" if _is_prefix(shown, runs.trace) else "the same calls, but with other effects"
-        yield from (lead, f"{runs.summary}. The run above begins with {how}.")
+        how = "the same steps" if _is_prefix(shown, runs.trace) else "the same actions, but with other effects"
+        if verbose:
+            yield from (lead, f"{runs.summary}. The run above begins with {how}.")
+    elif shown is not None and not verbose and part.refines is None:
+        run = _drawn(part, runs.trace, runs.side, runs.summary, [lead])
+        place = f"{where(part)}, " if lead else ""
+        brief = f"{place}only the {runs.side} spec allows this run: {calls_text([s.call for s in runs.trace.steps])}."
+        yield Only(Medium.TERMINAL, [capitalised(brief) if runs.trace.steps else f"{runs.parting.sentence}."])
+        yield Only(~Medium.TERMINAL, [run, _parting_lines(runs.parting)])
     else:
         caption = Only(~Medium.PAGE, [f"{runs.summary}:"])  # a page has it as the heading
         run = _drawn(part, runs.trace, runs.side, runs.summary, [lead, caption])

@@ -69,7 +69,7 @@ def sides_of(specs: list[tuple[Spec, Mapping[str, object] | None]], shared: Mapp
     known = dict.fromkeys(name for side in sides for name in side.accepts)
     for name in shared:
         if name not in known:
-            cause = f"neither spec has a parameter {name!r}; they have {', '.join(known) or 'none'}"
+            cause = f"neither spec has a parameter {name!r}. They have {', '.join(known) or 'none'}"
             last = sides[-1].spec
             if isinstance(last, Machine) and name in last.parameters:
                 cause += f". A machine's sizes are fixed. {how_to_pass(last)}"
@@ -119,13 +119,13 @@ def machines_by_scope(sides: list[Side], default: tuple[Machine, Machine]) -> li
     _check_parameters(sides[-1], new)
     if not (scopes := declared_scopes(old, new)):
         example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
-        raise UsageError(f"neither spec declares scopes; a spec declares one with {example}")
+        raise UsageError(f"neither spec declares a configuration to compare. A spec declares one with {example}")
     found = []
     for scope in scopes:
         try:
             found.append((scope, *machines_of(sides, scope)))
         except (SpecError, SpecLoadError) as error:
-            raise SpecLoadError(f"in the scope {scope.name}: {error}") from None
+            raise SpecLoadError(f"in the declared configuration {scope.name}: {error}") from None
     return found
 
 
@@ -143,8 +143,8 @@ def _check_parameters(side: Side, built: Machine) -> None:
     for scope in built.scopes:
         if missing := [name for name in scope.parameters if name not in side.accepts]:
             raise UsageError(
-                f"the scope {scope.name} sets {missing[0]}, which is no parameter of {as_given(side.spec)}; "
-                "the function of a variation must take **sizes and pass them to its spec"
+                f"the configuration {scope.name} sets {missing[0]}, which is no parameter of {as_given(side.spec)}. "
+                "The function of a variation must take **sizes and pass them to its spec"
             )
 
 

@@ -31,13 +31,13 @@ _MAX_ROWS: Final = 40
 _FEW: Final = 10
 _MAX_DRAWN_STEPS: Final = 100
 _UNTAKEN: Final = {
-    Untaken.NOT_REACHED: "not reached by any run",
-    Untaken.DECLINED: "declined by the driver",
-    Untaken.IMPOSSIBLE: "impossible at {}",
+    Untaken.NOT_REACHED: "No run reached {actions}. More inputs may get there.",
+    Untaken.DECLINED: "The driver declined every {actions}.",
+    Untaken.IMPOSSIBLE: "The spec never allows {actions} at {sizes}.",
 }
 
 
-def document(result: DriverRecord, command: Sequence[str]) -> Iterator[Block]:
+def document(result: DriverRecord, command: Sequence[str], *, verbose: bool = False) -> Iterator[Block]:
     """Yield the outcome, the failing run or the actions covered, and the limits of the answer."""
     sentence, _, log = _headline(result).partition("\n")
     yield Lines([Headline(sentence), Code(log)])
@@ -50,18 +50,21 @@ def document(result: DriverRecord, command: Sequence[str]) -> Iterator[Block]:
     elif result.played:
         yield Lines(list(_notes_on_parting(result, result.played)))
     else:
-        yield Table(("action", "taken"), [(name, f"{count:,}") for name, count in result.covered.items() if count])
         yield Lines(list(_notes_on_coverage(result)))
+    if verbose:
+        yield from _statistics(result)
+    else:
+        yield Details("What the test sent and compared", lambda: _statistics(result))
     yield spec_line(result.machine.name, subject_of(result.machine))
     if result.file and command:
         replay = shlex.join([*command, "--replay", result.file])
-        yield Section(f"It is saved in {result.file}. To reproduce:", [Code(replay)])
+        yield Section(f"The inputs are saved in {result.file}. To send them again, run:", [Code(replay)])
 
 
 def cause(failure: Failure) -> Iterator[Block]:
     """Yield the cells that differ, or the guard or the property with its values."""
     if failure.differences[1:]:
-        yield Table(("cell", "scheduler", "spec"), failure.differences)
+        yield Table(("variable", "scheduler", "spec"), failure.differences)
     elif failure.guard:
         for guard in (failure.guard, *failure.alternatives):
             yield from guard_blocks(guard, "there")
@@ -74,17 +77,22 @@ def _for_code(evidence: Evidence) -> Evidence:
     return replace(evidence, heading=evidence.heading_with_calls or evidence.heading, assumptions=None)
 
 
+def _statistics(result: DriverRecord) -> Iterator[Block]:
+    yield (
+        f"The test sent {counted(result.inputs, 'input')} in {counted(result.runs, 'run')}, with seed {result.seed}. "
+        f"It compared {counted(result.steps, 'reported step')} and {counted(result.observations, 'observed state')}."
+    )
+    yield Table(("action", "taken"), [(name, f"{count:,}") for name, count in result.covered.items() if count])
+
+
 def _headline(result: DriverRecord) -> str:
-    inputs = counted(result.inputs, "input")
-    runs = f"{inputs} in {counted(result.runs, 'run')}, seed {result.seed}"
-    scope = f"{inputs} of the saved run" if result.is_replay else runs
     where = f" with {format_values(result.changed)}" if result.changed else ""
     if result.failure and result.failure.is_error_in_spec:
-        return f"VIOLATED{where} after {scope}: the spec itself has an error: {result.failure.message}"
+        return f"VIOLATED{where}: the spec itself has an error: {result.failure.message}"
     if result.failure and result.played:
         return f"VIOLATED: {result.driver} has the flaw too. It violates {result.sought}{where} in this run."
     if result.failure:
-        return f"VIOLATED{where} after {scope}: {result.failure.message}"
+        return f"VIOLATED{where}: {result.failure.message}"
     if result.played and result.played.unshown:
         return f"UNKNOWN: {result.reason}."
     if result.played:
@@ -92,32 +100,45 @@ def _headline(result: DriverRecord) -> str:
     if result.reason and result.sought:
         return f"UNKNOWN{where}: {result.reason}."
     if result.reason:
-        return f"UNKNOWN: {result.reason}{where}. There was no violation in {scope}."
+        return f"UNKNOWN{where}: {result.reason}. The test found no violation in {_inputs(result)}."
+    return _passed(result) if result.outcome else f"VACUOUS: {_why_vacuous(result, where)}"
+
+
+def _inputs(result: DriverRecord) -> str:
+    inputs = counted(result.inputs, "input")
+    return f"{inputs} of the saved run" if result.is_replay else inputs
+
+
+def _why_vacuous(result: DriverRecord, where: str) -> str:
     if not result.inputs and result.declined:
-        return f"VACUOUS: {result.driver} declined every input, so nothing was compared."
+        return f"{result.driver} declined every input, so nothing was compared."
     if not result.inputs:
-        return f"VACUOUS: no input of {result.driver} is possible at the start of {result.spec}."
+        return f"no input of {result.driver} is possible at the start of {result.spec}, so nothing was compared."
     if result.missed_goal and (result.steps or result.observations):
         return (
-            f"VACUOUS: no run reached the goal of {result.missed_goal}{where}. The scheduler kept stopping where "
-            f"{result.missed_action} could have led there. There was no violation in {scope}."
+            f"no run reached the goal of {result.missed_goal}{where}. The scheduler broke no rule, but it kept "
+            f"stopping where {result.missed_action} could have led towards that goal."
         )
     if result.has_untested_input:
         return (
-            f"VACUOUS: {result.driver} declined every {listed_briefly(result.declined)}, so a part of {result.spec} "
-            f"was not tested. Extend the driver, or test only what it accepts. There was no violation in {scope}."
+            f"{result.driver} declined every {listed_briefly(result.declined)}, so a part of {result.spec} was not "
+            "tested. Extend the driver, or test only what it accepts."
         )
-    if not result.outcome:
-        return f"VACUOUS: {result.driver} reported no step and no state after any of {inputs}, so nothing was compared."
-    counts = {"reported step": result.steps, "observed state": result.observations}
-    compared = " and ".join(counted(number, noun) for noun, number in counts.items() if number)
-    allows = f" The spec allows {compared}." if compared else ""
+    return (
+        f"{result.driver} reported no step and no state after any of {_inputs(result)}, so nothing was compared. "
+        "Let perform() return the scheduler's steps, or add observed()."
+    )
+
+
+def _passed(result: DriverRecord) -> str:
+    # With `sought`, no step was urgent, and no other property was checked.
+    claim = f"does not violate {result.sought}" if result.sought else f"follows {result.spec}"
+    sentences = [f"PASSED: {result.driver} {claim} for {_inputs(result)}{_sizes(result)}."]
+    if result.declined and not result.sought:
+        sentences.append(f"The driver declined every {listed_briefly(result.declined)}.")
     if not result.observations:
-        allows += " No state was compared, because the driver reports none in observed()."
-    if result.sought:  # no step was urgent, and no other property was checked
-        return f"PASSED: {result.driver} does not violate {result.sought} for {scope}{_sizes(result)}.{allows}"
-    untested = f", but it declined every {listed_briefly(result.declined)}" if result.declined else ""
-    return f"PASSED: {result.driver} follows {result.spec} for {scope}{_sizes(result)}{untested}.{allows}"
+        sentences.append("No state was compared, because the driver reports none in observed().")
+    return " ".join(sentences)
 
 
 def _sizes(result: DriverRecord) -> str:
@@ -131,16 +152,16 @@ def _sizes(result: DriverRecord) -> str:
 
 def _drawn_sets(draws: DrawnSets) -> str:
     ranges = " ".join(f"{name}={values}" for name, values in draws.ranges.items())
-    return f"in {draws.sets + 1:,} sets within {ranges}"
+    return f"in {draws.sets + 1:,} configurations within {ranges}"
 
 
 def _parting(played: Played) -> str:
     if played.parting_step is not None:
-        step = f"step {played.parting_step} of {played.steps}"
-        return f"It parts from the counterexample at {step}, and does not take {played.parting_call}."
+        step = f"step {played.parting_step} of {played.steps} in the counterexample"
+        return f"The code does not take {played.parting_call}, which is {step}."
     if played.other_failure:
-        return f"On the way there, it failed in another way: {played.other_failure}"
-    return "It takes the counterexample's steps, but not in its order or its loop."
+        return f"The code failed in another way before it got that far: {played.other_failure}"
+    return "The code takes the counterexample's steps, but not in the same order or loop."
 
 
 def _run_table(failure: Failure) -> Table:
@@ -168,13 +189,14 @@ def _changes(before: NamedState, after: NamedState) -> str:
 
 def _notes_on_failure(result: DriverRecord, failure: Failure) -> Iterator[str]:
     if result.played and result.draws:
-        yield "No run showed it at the sizes of the counterexample."
+        yield "No run showed the flaw at the sizes of the counterexample."
     elif result.changed and (result.draws or result.scopes):
         yield f"No run failed with the default {listed(list(result.changed))}."
     if result.draws and (unknown := [name for name in result.draws.implied if name in result.changed]):
-        yield f"The driver does not take {listed(unknown)}. If its code has that number, give it as a parameter."
+        advice = "If the scheduler's code assumes a fixed number, give that number as a parameter."
+        yield f"The driver does not take {listed(unknown)}. {advice}"
     if failure.first_repeated is not None:
-        yield f"The code repeated the inputs from number {failure.first_repeated + 1} on in this way {ROUNDS} times."
+        yield f"From input {failure.first_repeated + 1} on, the run is a loop, which the code repeated {ROUNDS} times."
     if not result.runs:
         yield "The driver failed before its first reply. Check that it and its scheduler are installed."
     often = f"These inputs failed in {failure.failed} of {counted(failure.attempts, 'replay')}."
@@ -183,19 +205,18 @@ def _notes_on_failure(result: DriverRecord, failure: Failure) -> Iterator[str]:
     elif result.is_replay and failure.attempts:
         yield often
     if not failure.is_minimal and not result.is_replay:
-        yield "The run is not shrunk completely."
+        yield "A shorter run may show the same failure."
 
 
 def _notes_on_parting(result: DriverRecord, played: Played) -> Iterator[str]:
     if played.unshown:
-        yield "Right code can take the same steps as the spec, and write other values. Only its state shows which."
+        yield "Correct code can take the same steps as the flawed spec, so only its state can show the flaw."
         return
+    sizes = f", {_drawn_sets(result.draws)}" if result.draws and result.draws.sets else ""
     yield (
-        f"This is no proof that the code lacks the flaw. It got {counted(result.inputs, 'input')} in "
-        f"{counted(result.runs, 'run')}, first near the counterexample and then at random."
+        f"This is no proof that the code lacks the flaw. The test sent {_inputs(result)}{sizes}, first near the "
+        "counterexample and then at random."
     )
-    if result.draws and result.draws.sets:
-        yield f"These are {_drawn_sets(result.draws)}."
     if played.other_failure:
         if played.parting_step is not None:
             yield f"Some runs ended early, because they failed in another way: {played.other_failure}"
@@ -216,31 +237,30 @@ def _notes_on_coverage(result: DriverRecord) -> Iterator[str]:
         yield from _notes_on_draws(result.draws)
     if result.outgrown:
         yield (
-            f"{result.outgrown:,} of {counted(result.runs, 'run')} ended early, because the spec is too small: "
-            f"one needed {result.lacking}."
+            f"{result.outgrown:,} of {counted(result.runs, 'run')} ended early, because the spec is too small. "
+            f"For example, one run needed {result.lacking}."
             + (" Little was tested beyond that point. Try a larger size." if 2 * result.outgrown > result.runs else "")
         )
     sizes = "the default sizes" if result.scopes or (result.draws and result.draws.sets) else "these sizes"
     for reason, phrase in _UNTAKEN.items():
         if actions := [name for name, own in result.untaken.items() if own is reason]:
-            yield f"Never taken, {phrase.format(sizes)}: {', '.join(actions)}."
+            yield phrase.format(actions=listed(actions), sizes=sizes)
     if rare := [name for name, count in result.covered.items() if 0 < count < _FEW]:
-        yield f"Hardly tested: {', '.join(rare)}. Try other parameters, or more inputs."
+        yield f"{listed(rare)} happened fewer than {_FEW} times. Try other parameters, or more inputs."
     if result.unobserved:
-        yield f"Unobserved: {', '.join(result.unobserved)}."
+        yield f"The driver does not report {listed(result.unobserved)}, so the test allowed that at any time."
     has_own_actions = result.steps or result.unobserved or result.untaken
     if result.outcome and has_own_actions and not result.has_urgent:
         yield "The driver names no urgent actions, so a scheduler that sometimes stops too early would also pass."
     if result.outcome and result.scopes:
-        further = counted(len(result.scopes), "further set")
-        yield f"The counts include {further}, which --json lists. No property was checked there."
+        further = counted(len(result.scopes), "further configuration")
+        yield f"The test included {further}, in which it compared steps but checked no property."
 
 
 def _notes_on_draws(draws: DrawnSets) -> Iterator[str]:
     if draws.fixed:
-        them = "them" if draws.fixed[1:] else "it"
-        yield f"Not varied, because the driver does not take {them}: {', '.join(draws.fixed)}."
+        yield f"The test did not vary {listed(draws.fixed)}, which the driver does not take."
     if draws.uniform:
-        yield f"The same for all elements, because the driver fails with a list: {', '.join(draws.uniform)}."
+        yield f"The driver fails with a list for {listed(draws.uniform)}, so the test used one value for all."
     if draws.skipped:
-        yield f"Not tested: {counted(draws.skipped, 'drawn set')}. For example, {draws.why_skipped}"
+        yield f"The test skipped {counted(draws.skipped, 'random configuration')}. For example, {draws.why_skipped}"

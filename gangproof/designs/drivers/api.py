@@ -75,16 +75,38 @@ def fuzz_driver(
     progress: Callable[[int], None] | None = None,
     **parameters: object,
 ) -> FuzzedDriver:
-    """Send generated inputs to a scheduler, and check that a spec allows each step that it takes.
+    """Send generated inputs to your scheduler's code, and check that a spec allows each step that it takes.
 
-    ``driver`` is a class, ``FILE.py:NAME``, ``exec:COMMAND``, or ``reference`` for the reference scheduler of a
-    bundled spec, which gets half as many inputs again in further scopes, unless you give a parameter.
-    The default is 30,000 ``inputs``. Unless you give a number of the spec, most of them go to drawn sets of sizes and
-    values. ``draws`` asks for that many sets, and 0 for none. ``ignore`` leaves out properties of the spec.
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a spec's function, or a machine.
+        driver: The adapter to your scheduler: a class, ``"FILE.py:NAME"`` or ``"exec:COMMAND"``. ``"reference"`` tests
+            gangproof's own version of the scheduler of a bundled spec.
+        inputs: How many inputs to send in all. The default is 30,000.
+        draws: How many random configurations to test, or 0 for none. By default, most inputs go to random
+            configurations, unless you give a number for a parameter of the spec.
+        seed: The same seed gives the same inputs, if the scheduler gives the same replies.
+        ignore: Properties of the spec that the test does not check.
+        options: Further arguments for the driver's class. ``"timeout"`` is the seconds that one call may take.
+        replay: A saved failure, which is sent again at least 30 times. It may also be a result of `check` or `diff`, or
+            a file with its trace. The answer then says whether the code violates the same property, for which the
+            driver's ``observed()`` must report the variables that the property reads.
+        time_limit: The seconds after which the answer is UNKNOWN.
+        output: A file for the shortest failing run.
+        progress: A function that is called now and then with the number of inputs so far.
+        **parameters: Values for the parameters of the spec, such as ``quota=4``.
 
-    ``output`` receives the shortest failing run, and ``replay`` repeats one at least 30 times. ``replay`` may also be a
-    result of `check` or `diff`, or a file with its trace. The answer then says if the code violates the same property.
-    That needs the cells that the property reads, in the driver's ``observed()``.
+    Returns:
+        A result that is true if the answer is PASSED. ``outcome`` is the verdict, and ``failure`` the failing run, if
+        any. ``covered`` counts the steps of each action, and ``untaken`` says why an action has none.
+
+    Example:
+        >>> class Greedy:
+        ...     inputs = ["submit"]
+        ...     def perform(self, action, app):
+        ...         return [("allocate", app, "node1")] * 5
+        >>> result = gangproof.fuzz_driver("gang", Greedy, inputs=20, draws=0)
+        >>> result.failure.message
+        'the scheduler took allocate(app1, node1), which the spec does not allow'
     """
     deadline = Deadline(time_limit)
     refuse_parameters(spec, parameters)
@@ -235,7 +257,7 @@ class _Test:
         if self._has_passed:
             self._update(reason=self._subject.incidents.doubt)
         if self._has_passed and first_doubt(result.machine.warnings) is not None:
-            self._update(reason="the spec has a likely slip, and so may allow too much")
+            self._update(reason="the spec has a likely mistake, and so may allow too much")
         return replace(
             self._result,
             runs=counts.runs,

@@ -147,8 +147,8 @@ def check_receives(subject: DriverUnderTest, instance: Instance) -> None:
     for name, value in numbers.items():
         if name not in signature.named and name not in Sets(instance, (), ()).shape.sizes:
             raise FileError(
-                f"the run to replay has {assignment(name, value)}, but the driver does not take {name}; "
-                "if its code has that value, give it as a parameter"
+                f"the run to replay has {assignment(name, value)}, but the driver does not take {name}. "
+                "If the scheduler's code assumes that value, give it as a parameter"
             )
 
 

@@ -41,7 +41,7 @@ class Incidents:
         """Why a test without a failure is no pass, or ""."""
         for error, was_read in self.kept_errors.items():
             if not was_read:
-                return f"a task or a future failed with {error}, and the scheduler kept it but never read its result"
+                return f"a background task failed with {error}, and the scheduler never read its result"
         return self.hangs.doubt
 
 

@@ -24,7 +24,7 @@ from model.results.wording import format_values
 
 type Replayable = StrPath | Verdict | Difference | PropertyVerdict | PropertyChange | Trace
 
-_HOW_TO_WRITE = "write one with `check --trace FILE --trace-format itf`, `check --json` or `diff --json`"
+_HOW_TO_WRITE = "Write one with `check --trace FILE --trace-format itf`, `check --json` or `diff --json`"
 
 
 def to_replay(source: Replayable, built: Machine) -> SavedRun | Counterexample:
@@ -47,13 +47,13 @@ def check_playable(machine: Machine, counterexample: Counterexample) -> None:
     name = counterexample.violated
     check_properties(machine, [name])
     if name in _unplayable(machine):
-        raise UsageError(f"{name} says what is possible, which no single run violates; check another property")
+        raise UsageError(f"{name} says what is possible, which no single run violates. Check another property")
     elements = {element for declared in machine.sorts.values() for element in declared.names}
     stems = {element.rstrip("0123456789") for element in elements}
     for step in counterexample.steps:
         for word in step[1:]:
             if word not in elements and word[-1:].isdigit() and word.rstrip("0123456789") in stems - {""}:
-                raise UsageError(f"the counterexample has {word}, but the spec has not; give the same parameters")
+                raise UsageError(f"the counterexample has {word}, but the spec has not. Give the same parameters")
 
 
 def at_stored_set(spec: Spec, stored: SavedRun | Counterexample) -> Spec:
@@ -69,7 +69,7 @@ def at_stored_set(spec: Spec, stored: SavedRun | Counterexample) -> Spec:
     built = machine(spec)
     # A counterexample may be played with another switch, such as that of a repair.
     if isinstance(stored, SavedRun) and (other := _differing(built, stored, but=())):
-        raise FileError(f"the saved run of {stored.spec} has {format_values(other)}; give the same parameters, or none")
+        raise FileError(f"the saved run of {stored.spec} has {format_values(other)}. Give the same parameters, or none")
     return spec
 
 
@@ -115,13 +115,13 @@ def _in_file(file: Path) -> SavedRun | list[Counterexample]:
     except OSError as error:
         raise FileError(f"{file}: cannot be read: {error.strerror}") from None
     except (ValueError, RecursionError) as error:
-        raise FileError(f"{file}: not a saved run or a trace in JSON ({error}); {_HOW_TO_WRITE}") from None
+        raise FileError(f"{file}: not a saved run or a trace in JSON ({error}). {_HOW_TO_WRITE}") from None
     if not isinstance(content, dict) or content.keys().isdisjoint({"states", "trace", "properties"}):
         return SavedRun.of(content, file)
     try:
         found = list(_in_json(content))
     except AttributeError, LookupError, TypeError, ValueError:
-        raise FileError(f"{file}: not a trace that gangproof has written; {_HOW_TO_WRITE}") from None
+        raise FileError(f"{file}: not a trace that gangproof has written. {_HOW_TO_WRITE}") from None
     if not found:
         raise FileError(f"{file}: it has no run that violates a property")
     return found

@@ -23,9 +23,9 @@ class FuzzedDriver(Answer, DriverRecord):
         """The whole answer, which is what a failed ``assert`` should show."""
         return str(self)
 
-    def document(self, *, command: Sequence[str] = ()) -> Iterator[Block]:
+    def document(self, *, command: Sequence[str] = (), verbose: bool = False) -> Iterator[Block]:
         """Yield the answer. ``command`` has the words that repeat a saved run, apart from its file."""
-        return document(self, command)
+        return document(self, command, verbose=verbose)
 
     @property
     def exit_status(self) -> int:

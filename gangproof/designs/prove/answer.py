@@ -22,8 +22,10 @@ from gangproof.designs.prove.counterexample_text import command_block, searches_
 from gangproof.designs.prove.proof_text import (
     blocked_blocks,
     caution_text,
+    explained,
     lemma_blocks,
     named,
+    not_proved_text,
     one_size_text,
     unbounded_text,
 )
@@ -32,18 +34,16 @@ from gangproof.output.document import (
     Block,
     Code,
     Details,
-    Duration,
     Headline,
     Hint,
     Lines,
     Medium,
     Only,
     Section,
-    Timed,
 )
+from gangproof.runtime.english import counted
 from model.results.basis import Basis
 from model.results.claimed import Claimed
-from model.results.covered import in_sets
 from model.results.main_properties import MAX_LISTED, provable
 from model.results.verdict import Outcome, changed
 from model.results.wording import listed
@@ -60,7 +60,7 @@ def proof_blocks(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
         verdict += f" for the slice of {family.full.name}"
     first_lines: list[Block] = [
         heading(result.spec, changed(result.parameters, result.defaults), result.about),
-        Timed(Headline(f"{verdict}: {finding_text(result)}"), Duration(result.seconds), "."),
+        Headline(f"{verdict}: {finding_text(result)}."),
     ]
     yield Lines([*first_lines, *(claim_sentences(violated, is_in_headline=True) if violated else ())])
     if violated is not None:
@@ -70,12 +70,12 @@ def proof_blocks(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
             yield exclusion_lines(result.exclusion)
     yield from _properties(result, verbose=verbose)
     if family is not None:
-        yield from slice_blocks(family, result.refinement)
+        yield from slice_blocks(family, result.refinement, verbose=verbose)
     yield from _failure(result)
-    if verbose or result.outcome is Outcome.UNKNOWN:
-        yield searches_block(result)
     if verbose:
+        yield searches_block(result)
         yield from _evidence(result)
+        yield Only(Medium.TERMINAL, [f"The proof took {result.seconds:.1f} s."])
     else:
         yield all_properties(result.properties)
         yield Details("How it was proved", lambda: _evidence(result))
@@ -91,20 +91,26 @@ def _properties(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
         closing += [violations, others_text(result.properties)]
     else:
         yield violations
-        yield main_table(result.main_verdicts)
+        if len(result.properties) > 1 or any(verdict.sentence for verdict in result.main_verdicts):
+            yield main_table(result.main_verdicts)  # otherwise it would only repeat the headline
         if verbose:
             yield properties_table(result.properties)
         else:
-            yield Lines(list(reasons(result)))
+            yield Lines(list(reasons(result, but=explained(result))))
             closing.append(others_hold_text(result.properties, result.main_verdicts))
     closing += remarks(result, verbose=verbose)
     if result.for_any_values and result.outcome is Outcome.HOLDS:
-        closing.append(Only(Medium.TERMINAL, [Section("For every size and value:", [Code(result.for_any_values)])]))
+        closing.append(
+            Only(
+                Medium.TERMINAL,
+                [Section("To prove this for every size and value, run:", [Code(result.for_any_values)])],
+            )
+        )
     yield Lines(closing)
 
 
 def _failure(result: ProofRecord) -> Iterator[Block]:
-    """Yield where the proof fails. For a proof at fixed sizes, add what the draws have found, and how to go on."""
+    """Yield where the proof fails. For a proof at fixed sizes, add what other sizes have shown, and how to go on."""
     yield from blocked_blocks(result)
     beyond = result.beyond
     if beyond is None or result.outcome is Outcome.VIOLATED:
@@ -112,12 +118,14 @@ def _failure(result: ProofRecord) -> Iterator[Block]:
     lines: list[Block] = []
     if beyond.search is not None and beyond.search.outcome is not Outcome.VIOLATED:
         draws = beyond.search.draws
-        sampled = f"{in_sets(draws.sampled)}{draws.how_far}" if draws and draws.sampled else "the given set"
-        lines.append(f"Beyond any proof, a search of {sampled} found no violation.")
+        sampled = "the given configuration"
+        if draws and draws.sampled:
+            sampled = f"{counted(draws.sampled, 'configuration')}{draws.how_far}"
+        lines.append(f"A search of {sampled} found no violation either, but that is no proof.")
     if beyond.liveness:
-        lines.append(Section(f"To check {listed(beyond.liveness)}:", [Code(beyond.liveness_command)]))
+        lines.append(Section(f"To check {listed(beyond.liveness)}, run:", [Code(beyond.liveness_command)]))
     else:
-        lines.append(Section("To search other sizes further:", [Code(beyond.command)]))
+        lines.append(Section("To search more sizes, run:", [Code(beyond.command)]))
     yield Lines(lines)
 
 
@@ -136,39 +144,49 @@ def finding_text(result: ProofRecord) -> str:
     return f"{claim}. {caution}" if caution else claim
 
 
-def reasons(result: ProofRecord) -> Iterator[str]:
+def reasons(result: ProofRecord, *, but: Claimed | None = None) -> Iterator[str]:
     """Yield why properties are unknown or vacuous, and the reservations about a main one that holds."""
     main = {verdict.name for verdict in result.main_verdicts}
     names: dict[tuple[Outcome, str], list[str]] = {}
     for verdict in result.properties:
         has_reservation = verdict.basis is Basis.RESERVATION and verdict.name in main
-        if has_reservation or verdict.outcome in (Outcome.UNKNOWN, Outcome.VACUOUS):
+        is_told_below = but is not None and but.verdict.name == verdict.name
+        if (has_reservation or verdict.outcome in (Outcome.UNKNOWN, Outcome.VACUOUS)) and not is_told_below:
             names.setdefault((verdict.outcome, verdict.how), []).append(verdict.name)
     for (outcome, how), alike in names.items():
-        yield f"{named(alike, 'properties')} ({outcome.value}): {how}"
+        if outcome is Outcome.UNKNOWN:
+            yield not_proved_text(alike, how)
+        else:
+            yield f"{named(alike, 'properties')} ({outcome.value}): {how}."
 
 
 def remarks(result: ProofRecord, *, verbose: bool = False) -> Iterator[Block]:
     """Yield what the proof does not cover, and what to run for that."""
     if result.unreached.never_fired:
-        yield "`check` shows which guard blocks an action. If it need not fire, say so with m.excuse."
-    if result.left_out:
-        left_out = _left_out_text(result)
-        yield Only(Medium.TERMINAL, [f"Left out (use `gangproof check`): {left_out}."])
-        yield Only(~Medium.TERMINAL, [f"Left out (use `check`): {left_out}."])
-        if result.family and not result.beyond and set(provable(result.family.machine)) & set(result.left_out):
-            advice = "To prove one of those, name it with {}"
-            advice += ", or in m.main" if result.family.machine.main_marks else ""
-            yield Hint(command=advice.format("--only"), python=advice.format("the option only"))
+        yield (
+            f"To see which guard blocks {result.unreached.never_fired[0]}, run `gangproof check` on this spec. If an "
+            "action is allowed to never happen, say so with m.excuse."
+        )
+    if result.left_out and (verbose or result.outcome is Outcome.HOLDS):
+        yield _left_out_hint(result)
     if known := [_where(violation) for violation in result.searched.violated_beside if violation.verdict.is_known]:
-        yield f"Not part of this proof, and known to be violated: {named(known, 'properties')}."
+        yield f"The search also found a violation of {named(known, 'properties')}, which the spec marks as known."
     yield from unbounded_text(result)
     if result.family is not None:
         yield from basis_text(result.family, result, verbose=verbose)
     elif result.parameters and any(verdict.outcome is Outcome.HOLDS for verdict in result.properties):
-        yield instance_text("This covers one set of sizes:", result.parameters) + "."
+        yield instance_text("The proof covers only", result.parameters) + "."
         if result.for_any_values:
-            yield Hint(python="For every size and value, pass any_values=True")
+            yield Hint(python="To prove this for every size and value, pass any_values=True")
+
+
+def _left_out_hint(result: ProofRecord) -> Hint:
+    statement = f"The proof leaves out {_left_out_text(result)}"
+    if result.family and not result.beyond and set(provable(result.family.machine)) & set(result.left_out):
+        advice = "To prove another property, name it with"
+        return Hint(statement, command=f"{advice} --only", python=f"{advice} only=")
+    advice = "To test what is left out, use"
+    return Hint(statement, command=f"{advice} `gangproof check`", python=f"{advice} gangproof.check")
 
 
 def _where(violation: Claimed) -> str:
@@ -180,4 +198,4 @@ def _left_out_text(result: ProofRecord) -> str:
     main = [claim.name for claim in result.main if claim.name in result.left_out]
     if not main or len(result.left_out) <= MAX_LISTED:
         return named(result.left_out, "properties")
-    return listed([*main, f"{len(result.left_out) - len(main)} more"])
+    return listed([*main, f"{len(result.left_out) - len(main)} other properties"])

@@ -63,7 +63,9 @@ def prove_for_any(request: Request) -> Proved:
     machine = request.family.machine
     names = theorem_of(machine) if request.is_about_whole_spec else request.only
     if request.is_about_whole_spec and not names:
-        raise UsageError(f"{machine.name} leaves all of its main properties to check; name others with `only`")
+        raise UsageError(
+            f"{machine.name} has no main property that `prove` supports. Name another property with `only`"
+        )
     check_properties(machine.with_auxiliary(), names)
     if why_unprovable(machine):
         return _at_fixed_sizes(request, names)
@@ -213,7 +215,7 @@ def _by_induction(request: Request, names: Collection[str]) -> tuple[Proof, Slic
         progress_claims = [
             c.verdict.name for c in proof.claimed if c.reasoning.statement or c.verdict.kind == "deadlock"
         ]
-        proof = without_slice(proof, "the spec may lack steps of its slice; use --any", only=progress_claims)
+        proof = without_slice(proof, "the spec may lack steps of its slice. Use --any instead", only=progress_claims)
     return proof, report
 
 
@@ -231,7 +233,7 @@ def without_slice(
         if only is not None and claimed.verdict.name not in only:
             return claimed
         return (
-            claimed.withdrawn(f"holds for the slice, but {why}")
+            claimed.withdrawn(f"the property holds for the slice, but {why}")
             if claimed.verdict.outcome is Outcome.HOLDS
             else claimed
         )

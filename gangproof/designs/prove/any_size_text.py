@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from gangproof.designs.prove.proof_text import vacuous_text
+from gangproof.designs.prove.proof_text import UNBOUNDED_LIVENESS, subject_text, unknown_text, vacuous_text
 from gangproof.designs.slice import left_out_table
 from gangproof.designs.verdict_text import what_happens
 from gangproof.output.document import Block, Code, Hint, Lines, Medium, Only, Section
-from gangproof.runtime.english import counted
-from model.results.extent import covered_text, own_values_advice
+from model.results.extent import covered_text, own_values_advice, plural_of
 from model.results.main_properties import why_unprovable
 from model.results.proof import Proof
 from model.results.proof_extent import AnySize
@@ -21,9 +20,6 @@ from specs._support.subjects import pointer_to_code, subject_of
 if TYPE_CHECKING:
     from specs._support.families import SpecFamily
     from specs._support.slices.check import SliceReport
-
-_MAX_NAMED = 2
-"""More names would push the sizes and values off the first lines. The rows below have them."""
 
 
 def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> str:
@@ -38,27 +34,19 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
         return vacuous_text(proof)
     found = proof.any_size
     if proof.outcome is not Outcome.HOLDS or found is None:
-        unproved = sum(verdict.outcome is not Outcome.HOLDS for verdict in proof.properties)
-        extent = "any size and value" if family.any_values else "any size"
-        if family.any_values and why_unprovable(family.machine):
-            names = [verdict.name for verdict in proof.properties if verdict.outcome is not Outcome.HOLDS]
-            if len(names) <= _MAX_NAMED:
-                return f"{listed(names)} could not be proved for every value"
-            extent = "every value"
-        return f"{unproved} of {len(proof.claimed)} properties could not be proved for {extent}"
-    what = counted(len(proof.claimed), "property", "properties")
+        return unknown_text(proof)
+    proved = f"{subject_text([verdict.name for verdict in proof.properties])} proved"
     if family.any_values:
-        names = [verdict.name for verdict in proof.properties]
-        return f"{listed(names) if len(names) <= _MAX_NAMED else what} {_extent(found, proof)}"
+        return f"{proved} {_extent(found, proof)}"
     sizes = covered_text(found) or "at the given sizes only, because no single parameter sets a size"
     is_sliced = report is not None and family.full is not None
-    extent = f"{sizes}, in runs of any length{_unbounded_liveness(proof)}"
-    return f"{what} {extent}" + "; refinement is checked only at the sizes below" * is_sliced
+    in_slice = ". That the full spec behaves like its slice is checked only at the sizes below" if is_sliced else ""
+    return f"{proved} {sizes}{_unbounded_liveness(proof)}{in_slice}"
 
 
 def _extent(found: AnySize, proof: Proof) -> str:
     """Return the sizes and values that a proof for any value covers, and what stays fixed."""
-    parts = [covered_text(found), "in runs of any length"]
+    parts = [covered_text(found)]
     if fixed := _fixed_text(found, proof):
         parts.append(f"with {fixed} fixed")
     return ", ".join(filter(None, parts)) + _unbounded_liveness(proof)
@@ -67,7 +55,7 @@ def _extent(found: AnySize, proof: Proof) -> str:
 def _unbounded_liveness(proof: Proof) -> str:
     """Without a bound there are more runs, which only strengthens a safety property. A run that stops never ends."""
     is_affected = proof.faulty_steps.unbounded and any(claimed.reasoning.statement for claimed in proof.claimed)
-    return "; for liveness, counters whose range is not proved are unbounded" if is_affected else ""
+    return f". {UNBOUNDED_LIVENESS}" if is_affected else ""
 
 
 def _fixed_text(found: AnySize, proof: Proof) -> str:
@@ -79,19 +67,23 @@ def basis_text(family: SpecFamily, proof: Proof, *, verbose: bool) -> Iterator[B
     """Yield the sentences about what stays fixed, and what was proved in place of the spec."""
     # A name such as "every gang ends" may suggest more than the formula says.
     yield from (
-        f"{claimed.verdict.name}: {claimed.reasoning.statement}"
+        f"{claimed.verdict.name} says that {claimed.reasoning.statement}"
         for claimed in proof.claimed
         if claimed.reasoning.statement
     )
     if (found := proof.any_size) is not None:
         yield from _on_values(found, proof) if family.any_values else _on_fixed(found, proof)
-        if subject_of(family.machine).startswith("your") and not family.machine.bundled:
+        if (
+            subject_of(family.machine).startswith("your")
+            and not family.machine.bundled
+            and proof.outcome is Outcome.HOLDS
+        ):
             yield from filter(None, [own_values_advice(found)])
     is_brief = bool(family.design) and not verbose and not why_unprovable(family.machine)
     yield Only(Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=False)))  # which has no --verbose
     yield Only(~Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=is_brief)))
     if family.design:
-        yield f"This is about {family.design}. {pointer_to_code(family.machine)}".strip()
+        yield f"The proof is about {family.design}. {pointer_to_code(family.machine)}".strip()
 
 
 def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[Block]:
@@ -99,16 +91,17 @@ def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[Block]:
     if is_brief and len(proof.why_fixed) > 1:
         names = listed(list(proof.why_fixed))
         yield Hint(
-            f"Fixed, because the design needs their values to build its machine: {names}",
-            command="--verbose says where",
+            f"The prover cannot vary {names}, because they change the structure of the spec",
+            command="To see where, add --verbose",
         )
         return
     sorts = proof.any_size.sorts if proof.any_size else {}
     if fixed_sorts := [name for name in proof.why_fixed if name in sorts]:
-        yield f"Other numbers of {listed(fixed_sorts)} are not proved, because {proof.why_fixed[fixed_sorts[0]]}."
+        elements = listed([plural_of(sort) for sort in fixed_sorts])
+        yield f"The proof covers no other number of {elements}, because {proof.why_fixed[fixed_sorts[0]]}."
     for name, why in proof.why_fixed.items():
         if name not in fixed_sorts:
-            yield f"Fixed: {why}." if why.startswith(f"{name} ") else f"Fixed: {name}, because {why}."
+            yield f"The prover cannot vary {name}, because {why}."
 
 
 def stage_blocks(proof: Proof) -> Iterator[Block]:
@@ -123,22 +116,27 @@ def stage_blocks(proof: Proof) -> Iterator[Block]:
         yield from (Section(title, [Lines(lines)]) for title, lines in lists.items() if lines)
 
 
-def slice_blocks(family: SpecFamily, report: SliceReport | None) -> Iterator[Block]:
+def slice_blocks(family: SpecFamily, report: SliceReport | None, *, verbose: bool) -> Iterator[Block]:
     """Describe the refinement check, and the parts of the spec that the slice leaves out."""
     if family.slice_ is None or family.full is None:
         return
     name = family.full.name
     given = " ".join(assignment(*item) for item in family.full.parameters.items())
     if report is None:
-        yield Lines([f"The refinement check of {name} {given} did not finish in time."])
+        yield Lines([f"Time ran out before gangproof could check that {name} {given} behaves like its slice."])
     elif report.first_bad is not None:
-        fault = f"{name} {given} does not refine the slice, so the proof does not apply to it:"
+        fault = f"{name} {given} takes a step that its slice does not allow, so the proof does not apply to it:"
         yield Lines([fault, Code(report.first_bad.text)])
     else:
         compared = (
-            f"The proof is about a slice (an abstraction) of {name}. At {given}, each of the {report.steps:,} steps "
-            f"from {report.states:,} states is a step of the slice or leaves it unchanged ({report.stutters:,})."
+            f"The proof is about a slice of {name}, which is a simpler spec without some details. With {given}, the "
+            f"slice allows every step that {name} can take."
         )
+        if verbose:
+            compared += (
+                f" Those are {report.steps:,} steps from {report.states:,} states, of which {report.stutters:,} leave "
+                "the slice unchanged."
+            )
         yield Lines([compared])
         yield left_out_table(family.slice_, family.full)
 
@@ -160,12 +158,12 @@ def effort_text(family: SpecFamily, proof: Proof) -> str:
 
 def _on_values(found: AnySize, proof: Proof) -> Iterator[str]:
     if proof.outcome is not Outcome.HOLDS and any(verdict.outcome is Outcome.HOLDS for verdict in proof.properties):
-        yield f"The properties that hold do so {_extent(found, proof)}."
+        yield f"The properties that hold are proved {_extent(found, proof)}."
     if found.at_sizes and found.conditions:
         yield f"At the given sizes, the spec accepts only values with {listed(found.conditions)}."
     for value in found.values:
         if value.why_shared:
-            yield f"The proof does not cover a tuple for {value.name}: {value.why_shared}."
+            yield f"The proof does not cover a list of different values for {value.name}, because {value.why_shared}."
 
 
 def _on_fixed(found: AnySize, proof: Proof) -> Iterator[Block]:
@@ -173,7 +171,7 @@ def _on_fixed(found: AnySize, proof: Proof) -> Iterator[Block]:
         return
     numbers = [name for name, value in proof.parameters.items() if type(value) in (int, list)]
     may_open = set(numbers) - found.open_parameters - proof.why_fixed.keys()
-    yield f"Fixed parameters: {fixed}."
+    yield f"The proof keeps {fixed} fixed."
     if may_open:
-        advice = "To prove for every value of a number, use"
+        advice = "To prove every value too, use"
         yield Hint(command=f"{advice} --any", python=f"{advice} any_values=True")

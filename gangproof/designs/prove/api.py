@@ -68,13 +68,42 @@ def prove(
     stop: Callable[[], bool] | None = None,
     **parameters: object,
 ) -> Proved:
-    """Prove the safety properties of a spec for runs of any length.
+    """Prove properties of a spec with the solver z3, or find a run that violates one.
 
-    ``only`` names the properties to prove, as a list or separated by commas.
-    ``most_k`` is ``--k``. ``limits`` replaces ``max_k`` and ``max_atoms``. ``any_values`` is ``--any``: the
-    parameters to prove for every value. It implies ``any_size``. With True, every parameter is open that can be, and
-    the main properties are proved. ``assume`` then leaves out the sets for which it is false, as in `check`.
-    A KeyboardInterrupt has the answer so far as its note.
+    Usually you want ``any_values=True``, which covers every size and value. Without it or ``any_size``, the proof
+    covers one configuration, in runs of any length. A KeyboardInterrupt has the answer so far as its note.
+
+    Args:
+        spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a spec's function, or a machine.
+        only: The properties to prove, as a list or separated by commas.
+        method: For one configuration, ``"induction"``, or ``"spacer"`` for z3's engine for Horn clauses.
+        most_k: For one configuration, the most steps that an induction may assume. This is ``--k``.
+        max_k: For one configuration, answer UNKNOWN if the induction needs more steps than this.
+        max_atoms: For one configuration, answer UNKNOWN if the invariant needs more comparisons than this.
+        length: For one configuration, the longest runs that the solver searches for a violation.
+        strengthen: For one configuration, whether to guess lemmas if plain induction fails.
+        samples: The most states to explore when guessing lemmas.
+        effort: With ``any_values`` or ``any_size``, search this many times longer for a proof.
+        any_size: Prove for any number of gangs, nodes and so on, and keep the other parameters fixed.
+        any_values: True proves the main properties for every size and value. Names of parameters prove the safety
+            properties for every size, and for every value of those parameters. This is ``--any``.
+        assume: With ``any_values``, a condition on the parameters, such as ``"size <= quota"``. The proof leaves out
+            the configurations in which it is false.
+        time_limit: The seconds after which each unproved property is UNKNOWN.
+        certificate: A file for the proof, which `verify_certificate` can check with a second solver.
+        limits: ``max_k`` and ``max_atoms`` as one object, which replaces both.
+        progress: A function that gets a line of text whenever the prover begins something new.
+        stop: A function that is called often. The prover stops when it returns true.
+        **parameters: Values for the parameters of the spec, such as ``quota=4``.
+
+    Returns:
+        A result that is true if the answer is HOLDS, and prints as the command does. ``outcome`` is the verdict, and
+        ``result[NAME]`` is that of one property. ``left_out`` names the properties that the proof does not cover.
+
+    Example:
+        >>> proof = gangproof.prove("gang", only="quota_never_exceeded")
+        >>> proof.outcome == "holds"
+        True
     """
     properties = selection_of(only)
     if isinstance(method, str):
@@ -150,9 +179,25 @@ def prove(
 def verify_certificate(
     file: StrPath, spec: Spec | None = None, /, *, time_limit: float | None = None, **parameters: object
 ) -> Verified:
-    """Verify a certificate with a second solver, cvc5.
+    """Check a certificate from `prove` with a second solver, cvc5.
 
-    By default ``spec`` is the bundled spec and the parameters that the certificate names. A certificate for any size
-    needs a spec's name or function, with the ``parameters`` that stayed fixed.
+    gangproof takes only the hints of the proof from the file. It generates the checks from the spec again, so the
+    proof of another spec is refused.
+
+    Args:
+        file: The certificate.
+        spec: The spec that the certificate should be about. By default, this is the bundled spec that it names. For a
+            certificate for any size, give a name or a function, and not a machine.
+        time_limit: The seconds after which the answer is UNKNOWN.
+        **parameters: Values for the parameters of the spec that the proof kept fixed.
+
+    Returns:
+        A result that is true if the answer is VERIFIED. ``answer`` is the verdict, ``problem`` says why a file is not
+        verified, and ``certified.claims`` names the properties that it proves.
+
+    Example:
+        >>> proof = gangproof.prove("gang", only="quota_never_exceeded", certificate="gang.smt2")
+        >>> bool(gangproof.verify_certificate("gang.smt2"))
+        True
     """
     return rechecking.verify_certificate(file, spec, parameters, time_limit=time_limit)

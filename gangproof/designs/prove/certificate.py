@@ -1,11 +1,11 @@
 """The answer of ``verify-certificate``. For example:
 
-    VERIFIED: 2 properties of pool for any number of Job (jobs), with quota=4 fixed:
-      proved with 1 lemma. cvc5 1.4.2 confirms all 9 checks (0.52 s).
+    VERIFIED: the solver cvc5 confirms the proof of 2 properties of pool for any
+      number of jobs, with quota=4 fixed.
 
-    Holds in runs of any length: within_quota, values_in_range.
+    The certificate proves within_quota and values_in_range.
 
-The headline has the verdict, what the file claims, and the evidence. Only a verified file gets the paragraphs below it.
+Only a verified file gets the paragraphs below the headline.
 """
 
 from collections.abc import Iterator
@@ -14,13 +14,12 @@ from dataclasses import dataclass
 from gangproof.designs.blocks import (
     spec_line,
 )
+from gangproof.designs.prove.proof_text import UNBOUNDED_LIVENESS
 from gangproof.output import answer as output
 from gangproof.output.document import (
     Block,
-    Duration,
     Headline,
     Lines,
-    Timed,
 )
 from gangproof.runtime.english import counted
 from model.language.terms.properties import IN_RANGE
@@ -29,6 +28,7 @@ from model.prove.certificate.earlier_releases import assumed_properties
 from model.prove.certificate.read import Certified
 from model.results.extent import covered_text
 from model.results.proof_extent import AnySize
+from model.results.wording import listed
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,23 +42,27 @@ class Verified(output.Answer, CheckedCertificate):
         """That of the answer."""
         return self.answer.exit_status
 
-    def document(self) -> Iterator[Block]:
-        """Yield the verdict, and the properties that the certificate proves."""
-        yield Timed(Headline(_headline(self)), Duration(self.seconds), ".")
+    def document(self, *, verbose: bool = False) -> Iterator[Block]:
+        """Yield the verdict, and the properties that the certificate proves. ``verbose`` adds what was checked."""
+        yield Headline(_headline(self))
         if self.answer is Answer.VERIFIED:
             yield from (Lines([sentences]) for sentences in _conclusions(self))
+            yield _evidence_text(self) if verbose else ""
+        elif self.answer is Answer.REFUSED:
+            yield "If the spec has changed, write a new certificate with `gangproof prove --certificate`."
         yield spec_line(self.certified.spec, self.about)
 
 
 def _headline(checked: CheckedCertificate) -> str:
     claim = _claim_text(checked)
     if checked.answer is Answer.REFUSED:
-        return f"REFUSED: not a valid certificate for {claim}: {checked.problem}"
+        return f"REFUSED: the certificate does not prove {claim}, because {checked.problem}."
     if checked.answer is Answer.UNKNOWN:
-        return f"UNKNOWN: {claim}: {checked.problem}"
+        return f"UNKNOWN: the proof of {claim} is neither confirmed nor refuted: {checked.problem}."
     assumed = assumed_properties(checked.certified)
     verdict = f"VERIFIED, assuming {' and '.join(assumed)}" if assumed else "VERIFIED"
-    return f"{verdict}: {claim}: {_evidence_text(checked)}"
+    limit = f" {UNBOUNDED_LIVENESS}." if checked.any_size and checked.liveness and checked.has_unknown_ends else ""
+    return f"{verdict}: the solver cvc5 confirms the proof of {claim}.{limit}"
 
 
 def _claim_text(checked: CheckedCertificate) -> str:
@@ -66,28 +70,25 @@ def _claim_text(checked: CheckedCertificate) -> str:
     properties = counted(len(certified.claims), "property", "properties")
     if checked.any_size is None:
         return f"{properties} of {' '.join([certified.spec, *certified.parameters])}"
-    claim = f"{properties} of {extent_text(certified, checked.any_size)}"
-    if checked.liveness and checked.has_unknown_ends:
-        claim += " (for liveness, counters whose range is not proved are unbounded)"
-    return claim
+    return f"{properties} of {extent_text(certified, checked.any_size)}"
 
 
 def _evidence_text(checked: CheckedCertificate) -> str:
-    method = "proved" if checked.certified.is_for_any_size else f"inductive at k = {checked.certified.k}"
-    lemmas = f" with {counted(checked.lemmas, 'lemma')}" if checked.lemmas else ""
-    return f"{method}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
+    method = "" if checked.certified.is_for_any_size else f" is inductive at k = {checked.certified.k}, and"
+    proof = f"The proof{method} has {counted(checked.lemmas, 'lemma')}."
+    return f"{proof} {checked.solver} confirms all {checked.checks} checks."
 
 
 def _conclusions(checked: CheckedCertificate) -> list[str]:
-    names = ", ".join(checked.certified.claims)
+    names = listed(list(checked.certified.claims))
     if assumed_properties(checked.certified):
         return [
-            f"Holds only until a step violates that assumption: {names}.",
+            f"The certificate proves {names}, but only until a step violates that assumption.",
             "A range can hide a violation, so write a new certificate, which assumes nothing.",
         ]
-    holds = f"Holds in runs of any length: {names}."
+    holds = f"The certificate proves {names}."
     if checked.liveness:
-        holds += f" For {', '.join(checked.liveness)}, runs have the fairness that the spec declares."
+        holds += f" For {listed(list(checked.liveness))}, it assumes the fairness that the spec declares."
     return [holds, *unclaimed_text(checked.certified)]
 
 
@@ -104,6 +105,4 @@ def unclaimed_text(certified: Certified) -> list[str]:
     """Return what a certificate for any size leaves open about ranges."""
     if not certified.is_for_any_size or IN_RANGE in certified.claims:
         return []
-    return [
-        f"It neither assumes nor claims {IN_RANGE}: in these runs, a step that leaves a range is a step like any other."
-    ]
+    return [f"The certificate neither shows nor assumes that the variables stay within their ranges ({IN_RANGE})."]

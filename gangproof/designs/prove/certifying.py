@@ -32,7 +32,7 @@ def with_certificate(proof: Proved, path: Path, make: Callable[[], Written]) -> 
     """Store the result of ``make`` at ``path``. If there is none, an older file stays."""
     try:
         if proof.unreached.never_fired:
-            raise NotCertified(f"the proof is vacuous, since {', '.join(proof.unreached.never_fired)} can never fire")
+            raise NotCertified(f"the proof is vacuous, since {', '.join(proof.unreached.never_fired)} can never happen")
         written = store(make(), path)
     except NotCertified as why:
         status = CertificateStatus(path, problem=str(why), has_older_file=path.exists())

@@ -6,7 +6,7 @@ from model.results.proof import Proof
 from model.results.verdict import Outcome
 from model.results.wording import assignment
 
-_EXTENTS = ("All states", "Some states", "Some states, and random walks", "Too large to search")
+_EXTENTS = ("All states", "Some states", "Some states, and random runs", "Too large to search")
 _MAX_LISTED = 5
 """The draws give dozens of points. The largest say most, and the JSON has all."""
 
@@ -15,7 +15,7 @@ def command_block(proof: Proof) -> Block:
     """Return the command that repeats the leading violation."""
     violated = proof.leading_violation
     if violated is not None and (command := proof[violated.name].command):
-        return Section("To find this violation again:", [Code(command)])
+        return Section("To see this violation again, run:", [Code(command)])
     return ""
 
 
@@ -32,7 +32,7 @@ def searches_block(proof: Proof) -> Block:
         distinct = list(dict.fromkeys(points))
         more = f"; and {len(distinct) - _MAX_LISTED} smaller" if len(distinct) > _MAX_LISTED else ""
         lines.append(f"{extent}: {'; '.join(distinct[-_MAX_LISTED:])}{more}.")
-    return Section("A search at other parameters found no violation of the unknown properties:", [Lines(lines)])
+    return Section("The prover searched these other configurations, and found no violation:", [Lines(lines)])
 
 
 def _extent(search: SearchElsewhere) -> str:

@@ -43,7 +43,9 @@ def verify_certificate(
     check_limits(time_limit=time_limit)
     certified = read_certificate(Path(file))
     if spec is None and certified.spec not in SHIPPED:
-        raise UsageError(f"{file} certifies {certified.spec}, which is not bundled; give its location as `spec`")
+        raise UsageError(
+            f"{file} is about your own spec {certified.spec}, which is not bundled. Give its location as `spec`"
+        )
     if spec is None:
         spec = Instance.parse(certified.spec, certified.with_present_names({}).parameters)
     tell = progress or tell_nobody
@@ -110,6 +112,6 @@ def check_not_sliced(family: SpecFamily) -> None:
     if family.full is not None:
         name = family.full.name
         raise UsageError(
-            f"a proof of {name} for any size is about its slice, and a certificate cannot show that {name} refines it; "
-            f"name the spec as {name}:design or {name}:slice"
+            f"a proof of {name} for any size is about its slice, and a certificate cannot show that {name} refines it. "
+            f"Name the spec as {name}:design or {name}:slice"
         )

@@ -59,7 +59,7 @@ def difference_in_ranges(
     if not ended_by and not counter.searched:
         example = f", such as {rejection}" if rejection else ""
         who = "the assumption or a spec" if pair.assumption else "one of the specs"
-        raise UsageError(f"there is no set to compare, because {who} rejects each{example}")
+        raise UsageError(f"there is no configuration to compare, because {who} rejects them all{example}")
 
     # Diagrams that were cut short have no result for any set. The plain diffs may then have covered more.
     plain_counts = plain.counts

@@ -224,7 +224,9 @@ class ChangeSurvey:
         if fact not in self._tally.examples:
             yield from self._until_found(fact, chart.sample(sets, _MAX_SOUGHT))
         if fact not in self._tally.examples and chart.diagrams.count(sets) > _MAX_SOUGHT:
-            self._tally.unsettled[str(fact.subject)] = f"it {suspicion} in some set, although not in a sample"
+            self._tally.unsettled[str(fact.subject)] = (
+                f"it {suspicion} in some configuration, although not in those that were compared in full"
+            )
 
     def _until_found(self, fact: Fact, candidates: Sequence[Numbers]) -> Iterator[Numbers]:
         return itertools.takewhile(lambda _: fact not in self._tally.examples, candidates)

@@ -40,7 +40,9 @@ def claims_of(machine: Machine, properties: Collection[str]) -> dict[str, str]:
             continue
         if name in declared:
             claim = declared[name]
-            raise SpecError(f"{name} is of kind {claim.kind.value}, which cannot be proved; use `check`", claim.at)
+            raise SpecError(
+                f"{name} is of kind {claim.kind.value}, which cannot be proved. Use `gangproof check` for it", claim.at
+            )
         raise KeyError(f"{machine.name} has no property {name!r}; it has {', '.join(kinds)}")
     return {name: kind for name, kind in kinds.items() if name in properties}
 

@@ -65,8 +65,8 @@ _CASES_WORK: Final = 5.0
 """To show that a case which no sample has never occurs."""
 
 _LIVENESS: Final = frozenset(kind.value for kind in PropertyKind if kind.is_liveness)
-_NOT_ALWAYS_DECLARED: Final = "the spec declares it only for some values; select those with --assume"
-_NEEDS_CHECK: Final = "with in_order, then() or local(), only `check` decides liveness"
+_NOT_ALWAYS_DECLARED: Final = "the spec declares the property only for some values. Select those values with --assume"
+_NEEDS_CHECK: Final = "the prover does not support liveness in a spec with a scheduling cycle"
 
 
 @dataclass(frozen=True, slots=True)
@@ -190,7 +190,7 @@ class _Prover:
             layout = layouts.given(wanted, with_maps=question.are_required)
             if not layout.open:
                 reasons = [f"{name}: {self._why_fixed[name]}" for name in question.numbers if name in self._why_fixed]
-                raise Unreadable("; ".join([f"{cycle}, and no other number can be left open", *reasons]))
+                raise Unreadable("; ".join([f"{cycle}, and the prover can vary no other parameter", *reasons]))
             self._budget.tell(f"evaluating the spec for any {', '.join(layout.open)}")
             try:
                 opened = open_layout(question.build, layout, self._safety, self._budget)
@@ -198,7 +198,7 @@ class _Prover:
                 (name,) = needs.parameters
                 self._why_fixed[name] = needs.advice or "the spec needs its value"
                 if question.are_required:
-                    raise Unreadable(f"{name} cannot be left open: {self._why_fixed[name]}") from None
+                    raise Unreadable(f"the prover cannot vary {name}, because {self._why_fixed[name]}") from None
                 wanted.remove(name)
                 continue
             if not opened.programs:
@@ -295,7 +295,9 @@ class _Prover:
                 point = point_of(program, sampler.witness(claim.name))
                 if not self._violations.confirm(claim.name, point):
                     where = format_values(point)
-                    self._give_up(claim.name, f"it seems to be violated at {where}, but `check` did not confirm that")
+                    self._give_up(
+                        claim.name, f"the property seems to be violated at {where}, but `check` did not confirm that"
+                    )
                     del sampler.hits[claim.name]  # a sample may overflow, so induction is still tried
 
     # ---- the answer
@@ -313,13 +315,13 @@ class _Prover:
                 needed = [claim.name for claim in claims_to_prove(program, [name])]
                 if missing := [other for other in needed if other not in attempt.proved]:
                     failed = name if name in missing else missing[0]
-                    why = "found no lemmas that make it inductive" if failed == name else f"needs a proof of {failed}"
+                    why = "a step may break the property" if failed == name else f"it needs a proof of {failed}"
                     state = attempt.blocked.get(failed)
                     if state is None and failed == name:
-                        why += "; the search reached its limit of work, which --effort raises"
+                        why += ", and the prover gave up, but --effort 3 lets it search longer"
                     needs = None if failed == name else failed
                     self._give_up(name, why, None if state is None else self._blocked(program, state, needs))
-            self._give_up(name, "its proof needs another property, which is not proved for all values")
+            self._give_up(name, "it needs another property, which is not proved for all values")
 
     def _blocked(self, program: OpenProgram, state: Sequence[int], needed: str | None) -> Blocked:
         numbers = tuple(state[-len(program.cells) :])

@@ -72,7 +72,7 @@ class FaultClaims:
         answers = self._ledger.answers
         for name in self.conditional:
             missing = " and ".join(claim for claim in NO_FAULT if claim not in self._ledger.proofs)
-            why = self._without_ranges.reasons.get(name, f"needs a proof of {missing}")
+            why = self._without_ranges.reasons.get(name, f"it needs a proof of {missing}")
             answers[name] = answers[name].withdrawn(why if ended_by is None else f"{why}; {ended_by}")
 
     def result(self) -> FaultySteps:

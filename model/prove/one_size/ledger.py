@@ -79,6 +79,8 @@ def _refuse(machine: Machine, name: str, known: Sequence[str]) -> None:
         if claim.name == name:
             needs_any = claim.kind.is_liveness and not why_unprovable(machine)
             unless = " without --any or --any-size" if needs_any else ""
-            problem = f"{name} is of kind {claim.kind.value}, which cannot be proved{unless}; use `check`"
+            problem = (
+                f"{name} is of kind {claim.kind.value}, which cannot be proved{unless}. Use `gangproof check` for it"
+            )
             raise SpecError(problem, claim.at)
     raise KeyError(f"{machine.name} has no property {name!r}; it has {', '.join(known)}")

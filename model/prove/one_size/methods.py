@@ -166,17 +166,17 @@ class Methods:
     def unknown(self, claim: Claim, ended_by: str | None) -> Claimed:
         """The answer for a claim that is still open. ``ended_by`` is the limit that has ended the work early."""
         if claim.is_goal:
-            reasons = [f"not reached in runs of up to {self.length} steps"]
+            reasons = [f"no run of up to {self.length} steps reaches the goal"]
         elif self.length < 0:
             reasons = ["no runs were searched"]
         else:
-            reasons = [f"no violation in runs of up to {self.length} steps"]
+            reasons = [f"only runs of up to {self.length} steps are known to keep it"]
         if ended_by is not None:
             reasons.append(ended_by)
         if claim.name in self._why_not_by_spacer:
             reasons.append(self._why_not_by_spacer[claim.name])
         blocked = self._blocked.get(claim.name)
         if blocked is not None and ended_by is None:
-            reasons.append(f"not inductive at k = {blocked.k}")
-        verdict = PropertyVerdict(claim.name, claim.kind, Outcome.UNKNOWN, "; ".join(reasons))
+            reasons.append(f"it is not inductive at k = {blocked.k}")
+        verdict = PropertyVerdict(claim.name, claim.kind, Outcome.UNKNOWN, ", and ".join(reasons))
         return Claimed(verdict, blocked=blocked, seconds=self._grounded.deadline.spent)

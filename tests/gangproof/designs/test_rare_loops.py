@@ -87,7 +87,7 @@ def proof_of(spec):
 def test_a_retry_at_one_rare_value_earns_no_proof(as_cycle):
     wrong = retrying(is_wrong=True, as_cycle=as_cycle)
     assert gangproof.check(wrong)
-    assert gangproof.check(wrong, quota=RARE).outcome == "unknown"
+    assert not gangproof.check(wrong, quota=RARE)
     assert proof_of(wrong) == "unknown"
 
 

@@ -17,7 +17,7 @@ def missing_built_in(claim: str, supports: Sequence[Support], read: Translation)
     support = supports[-1]
     may_clash = claim != ONE_WRITE and all(attempt.invariant([]) is None for attempt in supports)
     if may_clash and (found := support.blocking(ONE_WRITE, read.candidates)):
-        return f"needs {ONE_WRITE}, which is not proved: {found.step.name} may write a cell twice", found
+        return f"{found.step.name} may write a variable twice in one step, which violates {ONE_WRITE}", found
     # To try every end with lemmas is slow, and usually no end is the cause. The first attempt has no lemmas.
     doubtful = [end for end in read.ends if supports[0].invariant([end]) is None]
     if not doubtful or not (claim == IN_RANGE or _follows_from(doubtful, claim, support, read)):
@@ -35,8 +35,7 @@ def missing_built_in(claim: str, supports: Sequence[Support], read: Translation)
         for keeping in support.keeping:
             if (found := support.failure(keeping, end, assumed)) is not None:
                 beyond = f"{'above' if end.is_upper else 'below'} {expression_text(end.bound)}"
-                problem = "not inductive for any size" if claim == IN_RANGE else "needs a range that is not proved"
-                return f"{problem}: {found.step.name} may take {end.variable.label} {beyond}", found
+                return f"{found.step.name} may take {end.variable.label} {beyond}, out of its range", found
     return None
 
 

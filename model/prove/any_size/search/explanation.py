@@ -33,8 +33,8 @@ from model.prove.any_size.search.refutation import Refuter
 from model.prove.any_size.search.support import Support
 from model.results.claimed import Blocked
 
-GIVEN_UP: Final = Diagnostic(StopReason.WORK_LIMIT, "the search reached its limit of work, which --effort raises")
-_DROPPED: Final = "a query was dropped as too large"
+GIVEN_UP: Final = Diagnostic(StopReason.WORK_LIMIT, "the prover gave up, but --effort 3 lets it search longer")
+_DROPPED: Final = "a formula was too large for the solver"
 _MAX_FAILURES: Final = 3
 """Each counterexample to induction costs about twenty queries, and several points of the search for a violation."""
 
@@ -87,7 +87,7 @@ class Explanation:
         """Answer UNKNOWN with the most specific reason that is known. ``cause`` is what has ended the search early,
         such as the time limit, or None. It is added to that reason."""
         if (obstacle := self._obstacle(name)) is None:
-            self._answers.give_up(name, cause or "the induction for any size is too large to decide")
+            self._answers.give_up(name, cause or "the formulas are too large for the solver")
             return
         if (blocked := self._failing_states.get(name)) is not None:
             self._fail(name, not_inductive(str(blocked.call)).reason, cause, blocked)
@@ -109,7 +109,7 @@ class Explanation:
             if cause is not None and as_stop(cause).code is StopReason.WORK_LIMIT:
                 cause = None
         reasons = [how, _DROPPED if dropped else None, cause]
-        self._answers.give_up(name, "; ".join(filter(None, reasons)), blocked, advice)
+        self._answers.give_up(name, ", and ".join(filter(None, reasons)), blocked, advice)
 
     def explain(self, name: str, cause: str | None) -> None:
         """Answer UNKNOWN for an open property, after looking for the step and the state at which its proof fails."""

@@ -6,7 +6,6 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from model.language import Expr
-from model.language.terms.properties import IN_RANGE
 from model.parameters.smt.signature import End
 from model.parameters.smt.terms import all_of, freshened, no
 from model.prove.any_size.logic.consequences import Consequences, closed
@@ -19,8 +18,8 @@ from model.results.argument import ProofStage
 
 EXCLUDE_IT: Final = "If no run reaches this state, exclude it with an @m.auxiliary invariant."
 SIMPLIFY_IT: Final = (
-    "A query was too large even without lemmas, so neither more effort nor a further invariant makes it smaller. "
-    "Nest fewer quantifiers in the guards and the property; an argmin, a queue and a map each add some. "
+    "The formulas of this spec are too large for the solver, so neither --effort nor a further invariant will help. "
+    "Nest fewer quantifiers (all, any, sum, argmin) in the guards and the property. "
     "Or use `check` at the sizes that matter."
 )
 
@@ -39,7 +38,7 @@ class ProofPart(enum.Enum):
 
 
 _STUCK: Final = {
-    ProofPart.DEADLOCK: ("a state may have no enabled action", "no action is enabled and no @m.terminal holds"),
+    ProofPart.DEADLOCK: ("a run may get stuck", "no action can happen and no @m.terminal holds"),
     ProofPart.HIDDEN_DEADLOCK: (
         "a retry or a step that changes nothing may hide a deadlock",
         "steps can still happen, but none of them makes progress",
@@ -69,29 +68,29 @@ def unrefuted(stuck: Stuck, part: ProofPart, unproved: ProofStage | None) -> Obs
     """The stages do not refute ``stuck``, and the fact ``unproved`` seemed to come next."""
     reason, description = _STUCK[part]
     if unproved is not None:
-        reason += f"; cannot show that there, {claim_text(unproved.symbols, unproved.body)}"
+        reason += f". In such a state, the prover cannot show that {claim_text(unproved.symbols, unproved.body)}"
     advice = (
         f"The prover cannot rule out a state in which {description}, but found none at small sizes. Give the reason as "
         "an @m.auxiliary invariant, such as that a gang fits whenever no other holds anything."
     )
-    shown = f"No lemma excludes the state below, in which {description}. {EXCLUDE_IT}"
+    shown = f"The prover cannot rule out the state below, in which {description}. {EXCLUDE_IT}"
     return Obstacle(reason, advice, all_of([*stuck.disabled.values(), *stuck.conditions]), describe=lambda _: shown)
 
 
 def not_inductive(step: str) -> Obstacle:
     """``step`` may break a safety property."""
-    advice = f"No lemma shows that {step} keeps this property. Give the reason as an @m.auxiliary invariant."
-    return Obstacle(f"not inductive for any size: {step} may break it", advice)
+    advice = f"If {step} cannot break the property, state the reason as an @m.auxiliary invariant."
+    return Obstacle(f"{step} may break the property", advice)
 
 
 def unproved_range(end: End, step: SymbolicStep | None) -> Obstacle:
     """``end`` has no proof. ``step`` may go beyond it, if that is the known cause."""
     variable = end.variable.label
-    reason = f"needs the range of {variable}, which is not proved; see {IN_RANGE}"
+    reason = f"{variable} may leave its range"
     advice = f"A run would stop at the end of the range of {variable}. Widen it, or add an @m.auxiliary invariant."
     if step is None:
         return Obstacle(reason, advice)
-    shown = f"No lemma excludes the state below, in which {step.name} takes {variable} out of its range. {EXCLUDE_IT}"
+    shown = f"The prover cannot rule out the state below, from which {step.name} leaves that range. {EXCLUDE_IT}"
     is_within = closed("all", end.symbols, end.body)
     leaves = closed("any", step.symbols, all_of([*step.guards, no(step.after(is_within))]))
     return Obstacle(reason, advice, leaves, describe=lambda _: shown)
@@ -100,30 +99,30 @@ def unproved_range(end: End, step: SymbolicStep | None) -> Obstacle:
 def unproved_deduction(text: str, condition: SideCondition, logic: Consequences) -> Obstacle:
     """The deduction with this ``text`` seems right, but its ``condition`` has no proof."""
     if condition.action is None:
-        doubt = "that fails"
+        doubt = "this is false"
         fails = closed("any", condition.symbols, no(condition.body))
     else:
-        doubt = f"{condition.action.name} breaks that"
+        doubt = f"{condition.action.name} makes this false"
         step = logic.steps[condition.action.name]
         is_wrong = all_of([*step.guards, no(step.across(freshened(condition.body)))])
         fails = closed("any", (*step.symbols, *condition.symbols), is_wrong)
-    needs = f"It needs that from some point on, {text}."
+    needs = f"The proof needs that from some point on, {text}."
     advice = (
         f"{needs} The prover cannot rule out that {doubt}. Give the reason as an @m.auxiliary invariant, or give the "
         "property rank=FUNCTION with other numbers that fall while it waits."
     )
-    shown = f"{needs} No lemma excludes the state below, in which {doubt}. {EXCLUDE_IT}"
-    return Obstacle("found no rank, and cannot show that the loops end", advice, fails, describe=lambda _: shown)
+    shown = f"{needs} The prover cannot rule out the state below, in which {doubt}. {EXCLUDE_IT}"
+    return Obstacle("the prover cannot show that every loop ends", advice, fails, describe=lambda _: shown)
 
 
 def rank_and_loops(rank: Obstacle, loops: Obstacle) -> Obstacle:
     """The stated rank and the argument for loops have both failed. Only one of them can show a state."""
-    reason = f"{rank.reason}; {loops.reason}"
+    reason = f"{rank.reason}, and {loops.reason}"
     if not rank.reached:  # no run refutes the rank, so it is the likelier way to a proof
         return replace(rank, reason=reason)
 
     def both(about_rank: str, about_loops: str) -> str:
-        return f"{about_rank} The argument for loops fails too. {about_loops}"
+        return f"{about_rank} An argument from fairness fails too. {about_loops}"
 
     advice = both(rank.advice, loops.advice)
     if loops.condition is None:
@@ -135,8 +134,8 @@ def no_rank(actions: Sequence[str]) -> Obstacle:
     """Nothing shows that ``actions`` come to an end."""
     names = ", ".join(actions)
     advice = (
-        f"Say why the steps of {names} come to an end, with a rank=FUNCTION of the property that they lower. The "
+        "If these steps do come to an end, give the property rank=FUNCTION, with numbers that they lower. The "
         "function returns numbers that are never negative, most important first. If these steps may go on for ever, "
         "assume fairness for each action that ends the wait, as in strong(each(ACTION))."
     )
-    return Obstacle(f"runs may go on for ever: found no rank that falls with {names}", advice)
+    return Obstacle(f"the steps of {names} may repeat for ever", advice)

@@ -26,7 +26,7 @@ Prove = Callable[[Consequence], bool]
 
 _RULE: Final = (
     "A rank shows that all runs end if each step lowers one number and raises no earlier one, and none is negative. "
-    "A design that can retry for ever has no such rank, and needs the argument for loops."
+    "A design that can retry for ever has no such rank, and needs an argument from fairness."
 )
 _RULE_WHILE_WAITING: Final = "While the property waits, no step may raise the rank, and no number may be negative."
 
@@ -84,9 +84,9 @@ class StatedRank:
         def describe(state: Samples) -> str:
             fault = self._tester.find_fault(state)
             clause = "the rank fails" if fault is None else fault.example
-            return f"No lemma excludes the state below, in which {clause}. {EXCLUDE_IT}"
+            return f"The prover cannot rule out the state below, in which {clause}. {EXCLUDE_IT}"
 
-        return Obstacle(f"cannot show that {goal}", advice, fails_if, describe=describe)
+        return Obstacle(f"the prover cannot show that {goal}", advice, fails_if, describe=describe)
 
 
 def _explain_fault(fault: RankFault, rule: str) -> Obstacle:
