@@ -1,6 +1,6 @@
 """The answer of ``prove``, for one size or for any."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from gangproof.designs.blocks import (
     all_properties,
@@ -20,6 +20,7 @@ from gangproof.designs.blocks import (
 from gangproof.designs.prove.any_size_text import basis_text, claim_text, effort_text, slice_blocks, stage_blocks
 from gangproof.designs.prove.counterexample_text import command_block, searches_block
 from gangproof.designs.prove.proof_text import (
+    MAX_NAMED,
     blocked_blocks,
     caution_text,
     explained,
@@ -91,13 +92,14 @@ def _properties(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
         closing += [violations, others_text(result.properties)]
     else:
         yield violations
-        if len(result.properties) > 1 or any(verdict.sentence for verdict in result.main_verdicts):
-            yield main_table(result.main_verdicts)  # otherwise it would only repeat the headline
+        is_in_headline = len(result.properties) <= (MAX_NAMED if result.outcome is Outcome.HOLDS else 1)
+        if not is_in_headline or any(verdict.sentence for verdict in result.main_verdicts):
+            yield main_table(result.main_verdicts)
         if verbose:
             yield properties_table(result.properties)
         else:
             yield Lines(list(reasons(result, but=explained(result))))
-            closing.append(others_hold_text(result.properties, result.main_verdicts))
+            closing.append("" if is_in_headline else others_hold_text(result.properties, result.main_verdicts))
     closing += remarks(result, verbose=verbose)
     if result.for_any_values and result.outcome is Outcome.HOLDS:
         closing.append(
@@ -167,10 +169,13 @@ def remarks(result: ProofRecord, *, verbose: bool = False) -> Iterator[Block]:
             f"To see which guard blocks {result.unreached.never_fired[0]}, run `gangproof check` on this spec. If an "
             "action is allowed to never happen, say so with m.excuse."
         )
-    if result.left_out and (verbose or result.outcome is Outcome.HOLDS):
-        yield _left_out_hint(result)
-    if known := [_where(violation) for violation in result.searched.violated_beside if violation.verdict.is_known]:
-        yield f"The search also found a violation of {named(known, 'properties')}, which the spec marks as known."
+    known = [violation for violation in result.searched.violated_beside if violation.verdict.is_known]
+    left_out = [name for name in result.left_out if all(name != violation.verdict.name for violation in known)]
+    if left_out and (verbose or result.outcome is Outcome.HOLDS):
+        yield _left_out_hint(result, left_out)
+    if known:
+        names = named([_where(violation) for violation in known], "properties")
+        yield f"The search also found a violation of {names}, which the spec marks as known."
     yield from unbounded_text(result)
     if result.family is not None:
         yield from basis_text(result.family, result, verbose=verbose)
@@ -180,9 +185,9 @@ def remarks(result: ProofRecord, *, verbose: bool = False) -> Iterator[Block]:
             yield Hint(python="To prove this for every size and value, pass any_values=True")
 
 
-def _left_out_hint(result: ProofRecord) -> Hint:
-    statement = f"The proof leaves out {_left_out_text(result)}"
-    if result.family and not result.beyond and set(provable(result.family.machine)) & set(result.left_out):
+def _left_out_hint(result: ProofRecord, left_out: Sequence[str]) -> Hint:
+    statement = f"The proof leaves out {_left_out_text(result, left_out)}"
+    if result.family and not result.beyond and set(provable(result.family.machine)) & set(left_out):
         advice = "To prove another property, name it with"
         return Hint(statement, command=f"{advice} --only", python=f"{advice} only=")
     advice = "To test what is left out, use"
@@ -194,8 +199,8 @@ def _where(violation: Claimed) -> str:
     return instance_text(f"{name} with", search.parameters) if search and search.parameters else name
 
 
-def _left_out_text(result: ProofRecord) -> str:
-    main = [claim.name for claim in result.main if claim.name in result.left_out]
-    if not main or len(result.left_out) <= MAX_LISTED:
-        return named(result.left_out, "properties")
-    return listed([*main, f"{len(result.left_out) - len(main)} other properties"])
+def _left_out_text(result: ProofRecord, left_out: Sequence[str]) -> str:
+    main = [claim.name for claim in result.main if claim.name in left_out]
+    if not main or len(left_out) <= MAX_LISTED:
+        return named(left_out, "properties")
+    return listed([*main, f"{len(left_out) - len(main)} other properties"])

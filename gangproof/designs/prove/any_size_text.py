@@ -79,14 +79,15 @@ def basis_text(family: SpecFamily, proof: Proof, *, verbose: bool) -> Iterator[B
             and proof.outcome is Outcome.HOLDS
         ):
             yield from filter(None, [own_values_advice(found)])
-    is_brief = bool(family.design) and not verbose and not why_unprovable(family.machine)
-    yield Only(Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=False)))  # which has no --verbose
-    yield Only(~Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=is_brief)))
+    has_cycle = bool(why_unprovable(family.machine))
+    is_brief = bool(family.design) and not verbose and not has_cycle
+    yield Only(Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=False, has_cycle=has_cycle)))  # which has no --verbose
+    yield Only(~Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=is_brief, has_cycle=has_cycle and not verbose)))
     if family.design:
         yield f"The proof is about {family.design}. {pointer_to_code(family.machine)}".strip()
 
 
-def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[Block]:
+def _why_fixed(proof: Proof, *, is_brief: bool, has_cycle: bool) -> Iterator[Block]:
     """The lines of a bundled design are of little use to its reader."""
     if is_brief and len(proof.why_fixed) > 1:
         names = listed(list(proof.why_fixed))
@@ -98,7 +99,8 @@ def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[Block]:
     sorts = proof.any_size.sorts if proof.any_size else {}
     if fixed_sorts := [name for name in proof.why_fixed if name in sorts]:
         elements = listed([plural_of(sort) for sort in fixed_sorts])
-        yield f"The proof covers no other number of {elements}, because {proof.why_fixed[fixed_sorts[0]]}."
+        cause = "the spec has a scheduling cycle" if has_cycle else proof.why_fixed[fixed_sorts[0]]
+        yield f"The proof covers no other number of {elements}, because {cause}."
     for name, why in proof.why_fixed.items():
         if name not in fixed_sorts:
             yield f"The prover cannot vary {name}, because {why}."

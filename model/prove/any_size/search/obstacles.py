@@ -15,6 +15,7 @@ from model.prove.any_size.logic.tails import SideCondition
 from model.prove.any_size.printing import claim_text
 from model.prove.any_size.search.samples import Samples
 from model.results.argument import ProofStage
+from model.results.wording import listed
 
 EXCLUDE_IT: Final = "If no run reaches this state, exclude it with an @m.auxiliary invariant."
 SIMPLIFY_IT: Final = (
@@ -86,7 +87,7 @@ def not_inductive(step: str) -> Obstacle:
 def unproved_range(end: End, step: SymbolicStep | None) -> Obstacle:
     """``end`` has no proof. ``step`` may go beyond it, if that is the known cause."""
     variable = end.variable.label
-    reason = f"{variable} may leave its range"
+    reason = f"the variable {variable} may leave its range"
     advice = f"A run would stop at the end of the range of {variable}. Widen it, or add an @m.auxiliary invariant."
     if step is None:
         return Obstacle(reason, advice)
@@ -132,10 +133,10 @@ def rank_and_loops(rank: Obstacle, loops: Obstacle) -> Obstacle:
 
 def no_rank(actions: Sequence[str]) -> Obstacle:
     """Nothing shows that ``actions`` come to an end."""
-    names = ", ".join(actions)
+    names = listed(actions)
     advice = (
-        "If these steps do come to an end, give the property rank=FUNCTION, with numbers that they lower. The "
-        "function returns numbers that are never negative, most important first. If these steps may go on for ever, "
-        "assume fairness for each action that ends the wait, as in strong(each(ACTION))."
+        "Tell the prover how to measure progress: give the property rank=FUNCTION, where the function returns a number "
+        "that these steps lower and that is never negative. If the steps really can repeat for ever, also assume "
+        "fairness for each action that ends the wait, as in strong(each(ACTION))."
     )
     return Obstacle(f"the steps of {names} may repeat for ever", advice)
