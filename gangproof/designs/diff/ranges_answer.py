@@ -43,7 +43,7 @@ def ranges_blocks(found: RangesDiffRecord, shown: str | None) -> Iterator[Block]
         part = found.part_with(found[name].latest)
         yield from failing_run(part, name, lead=Lines([f"{lead_in(found, name)}."]), is_in_headline=True)
         yield _edits(part)
-        yield Section("To see this run again, use:", [Code(found.command_of(part, name))])
+        yield Section("To repeat this run:", [Code(found.command_of(part, name))])
         yield advice_on_doubt(found)
         yield other_violations(found, name)
     elif (example := found.example_of_cost) is not None:
@@ -61,7 +61,7 @@ def ranges_comment(found: RangesDiffRecord, shown: str | None) -> Iterator[Block
     yield from comment_blocks(found, shown, first_lines=first_lines, costs=costs)
     if name := shown or found.leading_name:
         yield Section(
-            f"To see the violation of {name}, run:", [Code(found.command_of(found.part_with(found[name].latest), name))]
+            f"To repeat the violation of {name}:", [Code(found.command_of(found.part_with(found[name].latest), name))]
         )
 
 

@@ -173,6 +173,9 @@ def _exclusion(request: Request, proof: Proof) -> Exclusion | None:
     if violation is None or search is None or request.family.slice_ is not None:
         return None
     zeros = [name for name, value in search.parameters.items() if has_zero(value) and not has_zero(given.get(name))]
+    # Of the comparisons that fit, the first is advised. That a gang does not fit is rarely due to the number of gangs.
+    counts = {name for names in proof.any_size.sorts.values() for name in names} if proof.any_size else set()
+    given = dict(sorted(given.items(), key=lambda parameter: parameter[0] in counts))
     instance = request.family.instance or request.instance
     return exclusion_of(instance, violation.missing_actions, zeros, [{**given, **search.parameters}], [given])
 

@@ -29,7 +29,7 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
         assert first is not None
         search = proof[first.name].found_by
         sizes = f" at {format_values(search.parameters)}" if search and search.parameters else ""
-        return f"{first.name}{sizes}. {what_happens(first)}"
+        return f"{first.name} does not hold{sizes}. {what_happens(first)}"
     if proof.outcome is Outcome.VACUOUS:
         return vacuous_text(proof)
     found = proof.any_size

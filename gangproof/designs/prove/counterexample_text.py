@@ -15,7 +15,7 @@ def command_block(proof: Proof) -> Block:
     """Return the command that repeats the leading violation."""
     violated = proof.leading_violation
     if violated is not None and (command := proof[violated.name].command):
-        return Section("To see this violation again, run:", [Code(command)])
+        return Section("To repeat this run:", [Code(command)])
     return ""
 
 

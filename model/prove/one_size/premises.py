@@ -81,11 +81,11 @@ class Premises:
         claim = next(claim for claim in machine.properties if claim.name == event.name)
         premise = premise_text(machine, claim.premises[event.premise])
         if event in self._never_true:
-            how = f"premise never true: {premise}; {verdict.how}"
+            how = f"its condition is never true: {premise}"
             if claim.must_apply:
                 verdict = verdict.revised(Outcome.VACUOUS, how)
             else:  # the spec has excused it
                 verdict = verdict.revised(Outcome.HOLDS, how, Basis.RESERVATION)
         else:
-            verdict = verdict.with_reservation(f"premise not seen to be true in {self.sought_in}: {premise}")
+            verdict = verdict.with_reservation(f"its condition was not seen to be true in {self.sought_in}: {premise}")
         return replace(claimed, verdict=verdict)

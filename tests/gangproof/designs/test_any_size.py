@@ -23,7 +23,7 @@ def test_a_spec_of_ones_own_is_proved_for_any_size(capsys: pytest.CaptureFixture
     assert {p["method"] for p in told["properties"]} == {"induction for any size"}
     assert run(["prove", toy, "--any-size"]) == 0
     text = capsys.readouterr().out
-    assert "HOLDS: 3 properties for any number of Job (jobs), in runs of any length" in text
+    assert "one_write_per_cell are proved for any number of jobs." in text
     assert "tracked" not in text
     assert run(["prove", toy, "--any-size", "--verbose"]) == 0
     assert "1 sum is tracked" in " ".join(capsys.readouterr().out.split())
@@ -70,7 +70,7 @@ def test_a_property_that_is_not_inductive_is_unknown_with_a_state(
     assert (status, told["verdict"]) == (3, "unknown")
     assert told["properties"][0]["blocked_by"]["call"] == "start(j)"
     assert run([*arguments]) == 3
-    assert "Induction fails for slots_suffice" in capsys.readouterr().out
+    assert "The proof of slots_suffice fails" in capsys.readouterr().out
 
 
 def test_options_of_longer_inductions_are_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:
@@ -91,9 +91,9 @@ def test_a_spec_with_a_slice_is_proved_through_it(capsys: pytest.CaptureFixture[
     assert (status, told["verdict"], told["slice"]["is_slice"]) == (3, "unknown", False)
     assert run(["prove", "volcano", "--any-size", "capacity=3"]) == 0
     text = " ".join(capsys.readouterr().out.split())
-    assert "a slice (an abstraction) of volcano" in text
-    assert "HOLDS for the slice of volcano: 8 properties for any number of Queue (queues) and Job (jobs)" in text
-    assert "; refinement is checked only at the sizes below (" in text
+    assert "about a slice of volcano" in text
+    assert "HOLDS for the slice of volcano: 8 properties are proved for any number of queues and jobs" in text
+    assert "behaves like its slice is checked only at the sizes below" in text
 
 
 def test_the_time_limit_is_for_the_comparison_too(capsys: pytest.CaptureFixture[str]) -> None:
@@ -103,7 +103,7 @@ def test_the_time_limit_is_for_the_comparison_too(capsys: pytest.CaptureFixture[
     assert told["seconds"] >= 0.05
     assert {p["how"] for p in told["properties"]} == {"time limit of 0.05 s ran out"}
     assert run([*arguments]) == 3
-    assert "The refinement check of volcano edition=" in capsys.readouterr().out
+    assert "Time ran out before gangproof could check that volcano" in capsys.readouterr().out
 
 
 @pytest.mark.extended(cases=1)

@@ -177,7 +177,7 @@ def test_a_proof_names_the_sizes_and_maps_that_it_covers_and_its_certificate_too
             ("size", 0, None),
             ("quota", 0, None),
         ]
-        assert "3 Job and 3 Queue (queue=0,1,2), or with 2 Job and 2 Queue (any queue)" in words(answer)
+        assert "3 jobs and 3 queues (queue=0,1,2), or with 2 jobs and 2 queues (any queue)" in words(answer)
 
 
 @pytest.mark.parametrize(
@@ -358,7 +358,7 @@ def test_the_answer_says_if_all_elements_have_the_same_value():
         m.constant("need", Job, size)
         return m
 
-    assert "the same size for all" in words(prove(uniform))
+    assert "size >= 0 (the same for all)" in words(prove(uniform))
 
 
 def test_a_crash_that_the_draws_meet_is_no_pass():

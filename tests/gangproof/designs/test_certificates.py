@@ -13,7 +13,7 @@ pytestmark = pytest.mark.extended
 def test_a_proof_is_written_and_verified(capsys: pytest.CaptureFixture[str], toy: str, tmp_path: Path) -> None:
     file = str(tmp_path / "toy.smt2")
     assert run(["prove", toy, "jobs=3", "--certificate", file]) == 0
-    assert f"certificate of 4 of 4 properties: {file}" in capsys.readouterr().err
+    assert f"{file}, a certificate of 4 of 4 properties" in " ".join(capsys.readouterr().err.split())
     status, parsed, _ = answer(capsys, "verify-certificate", file, toy, "jobs=3")
     assert (status, parsed["verdict"], parsed["spec"], parsed["k"]) == (0, "verified", "toy", 1)
     assert parsed["passed"] == parsed["checks"] > 4
@@ -21,7 +21,7 @@ def test_a_proof_is_written_and_verified(capsys: pytest.CaptureFixture[str], toy
     assert (status, parsed["verdict"]) == (1, "refused")
     assert parsed["problem"] == "the parameters differ: the certificate has jobs=3, the spec has jobs=2"
     assert run(["verify-certificate", file]) == 2
-    assert "certifies toy, which is not bundled" in capsys.readouterr().err
+    assert "toy, which is not bundled" in " ".join(capsys.readouterr().err.split())
     assert run(["verify-certificate", file, toy, "jobs=3", "--time-limit", "0.001"]) == 3
     assert "UNKNOWN" in capsys.readouterr().out
 
@@ -32,7 +32,7 @@ def test_a_certificate_without_a_spec_is_of_the_one_that_it_names(
     file = str(tmp_path / "gang.smt2")
     assert run(["prove", "gang", "apps=1", "--only", "quota_never_exceeded", "--certificate", file]) == 0
     assert run(["verify-certificate", file]) == 0
-    assert "VERIFIED: 3 properties of gang apps=1 size=2" in capsys.readouterr().out
+    assert "VERIFIED: the solver cvc5 confirms the proof of 3 properties of gang apps=1" in capsys.readouterr().out
     (tmp_path / "gang.smt2").write_text("(exit)")
     assert run(["verify-certificate", file]) == 2
     assert "gang.smt2:1: not a certificate" in capsys.readouterr().err

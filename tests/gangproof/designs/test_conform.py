@@ -48,7 +48,7 @@ def test_a_budget_is_unknown(capsys: pytest.CaptureFixture[str], tmp_path: Path)
     log = tmp_path / "log.jsonl"
     log.write_text('{"gap": true}\n' + SUBMIT)
     status, told, _ = answer(capsys, "conform", "gang", str(log), "--max-candidates", "100")
-    assert (status, told["verdict"], told["budget"]) == (3, "unknown", "more than 100 candidate states")
+    assert (status, told["verdict"], told["budget"]) == (3, "unknown", "more than 100 candidate states fit the log")
 
 
 @pytest.mark.parametrize(

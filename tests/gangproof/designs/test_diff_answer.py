@@ -26,14 +26,14 @@ def in_each_format(found):
             "after",
             "BETTER",
             0,
-            r"start_driver\(job1\).*In the new spec, at step 4, enqueue\(job2\) is blocked",
+            r"start_driver\(job1\).*In the new spec, at step 4, enqueue\(job2\) (is blocked|cannot happen)",
         ),
         (
             "after",
             "before",
             "WORSE",
             1,
-            r"start_driver\(job1\).*In the old spec, at step 4, enqueue\(job2\) is blocked",
+            r"start_driver\(job1\).*In the old spec, at step 4, enqueue\(job2\) (is blocked|cannot happen)",
         ),
         ("after", "repair", "HOLDS", 0, r"restart no limit 0 .*enqueue\(job1\).*bind_driver\(job1\).*enqueue\(job2\)"),
         ("after", "few_restarts", "BETTER", 0, r"before after [- ]*restart no limit 1 .*restart\(\)"),
@@ -71,7 +71,7 @@ def test_the_headline_names_what_has_healed_if_a_part_of_the_change_never_runs()
             marked.next = True
 
     found = gangproof.diff(spark_queue.after(), new)
-    assert (found.label, "healed: promises_fit" in found.reason) == ("VACUOUS", True)
+    assert (found.label, "fixes promises_fit" in found.reason) == ("VACUOUS", True)
 
 
 def test_json_has_the_trend_the_runs_and_the_figures():

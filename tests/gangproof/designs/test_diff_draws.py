@@ -89,7 +89,7 @@ def test_a_fault_that_the_old_spec_has_too_is_no_finding():
 def test_the_headline_names_what_both_specs_violate_only_at_a_drawn_set():
     found = gangproof.diff(unlimited, one_too_many, quota=2, draws=10)
     assert (found.exit_status, found.label, found.still_violated) == (0, "NO WORSE", ("within_quota",))
-    assert found.reason.startswith("still violated: within_quota")
+    assert found.reason.endswith("The new spec still violates within_quota")
     assert "jobs=3" in found.drawn.place.command
 
 
@@ -102,7 +102,7 @@ def test_a_repair_that_works_only_at_the_declared_sizes_has_not_healed():
 
     found = gangproof.diff(old, new, draws=10)
     assert (found.exit_status, found.label, found.healed) == (0, "BETTER", ())
-    assert found.reason.startswith("healed in some sets: within_quota; still violated: within_quota")
+    assert found.reason.startswith("the change fixes within_quota in some configurations")
 
 
 def test_a_statement_that_is_weaker_only_at_other_sizes_is_checked_as_it_was():
@@ -131,8 +131,8 @@ def test_a_fault_at_a_set_where_the_old_spec_crashes_is_undecided():
 
 def test_a_notebook_names_the_argument_and_the_terminal_the_option():
     found = gangproof.diff(pool, pool, quota=1)
-    assert "draws=100 also" in found._repr_html_()
-    assert "--draws 100 also" in str(found)
+    assert "pass draws=100" in found._repr_html_()
+    assert "add --draws 100" in " ".join(str(found).split())
 
 
 def test_an_assumption_leaves_out_the_faulty_sets_and_may_exclude_the_defaults():

@@ -227,6 +227,6 @@ def test_a_repair_of_the_fairness_gets_a_verdict_on_both_statements(fairness, sc
     row = gangproof.to_json(found)["properties"][0]
     assert (row["new"], row["old_statement"], row["new_statement"]) == ("violated", "violated", verdict)
     assert gangproof.check(repair, scopes=scopes).outcome.value == verdict
-    assert (found.leading_name is None) == ("holds" in found.reason) == (verdict == "holds")
+    assert (found.leading_name is None) == ("meets its own definition" in found.reason) == (verdict == "holds")
     for text in forms(found):
-        assert verdict in text.rpartition("as restated")[2][:60]
+        assert verdict in text.rpartition("as redefined")[2][:60]

@@ -158,7 +158,7 @@ def test_a_range_may_be_for_one_side():
     found = gangproof.diff(pool, new_parameters={"quota": Between(1, 8)}, rule="strict")
     assert counts(found, "starts") == {"broke": 1, "became_vacuous": 1}
     assert found.ranges.one_sided == {"quota": "new"}
-    with pytest.raises(UsageError, match="another range"):
+    with pytest.raises(UsageError, match="different range"):
         gangproof.diff(pool, old_parameters={"quota": Between(1, 2)}, new_parameters={"quota": Between(1, 8)})
 
 
@@ -196,7 +196,7 @@ def test_a_limit_gives_unknown_and_heals_nothing(limit):
     found = changed("strict", "right", **limit)
     assert (found.outcome, found.healed) == (Outcome.UNKNOWN, ())
     assert found.ranges.covered.searched < len(SETS)
-    assert "removes no run" not in str(found)
+    assert "forbids no run" not in " ".join(str(found).split())
 
 
 def test_an_action_that_no_set_runs_is_vacuous():
@@ -278,7 +278,7 @@ def test_rows_have_each_set():
 def test_many_rows_are_a_seeded_uniform_sample_across_sizes(monkeypatch):
     monkeypatch.setattr(rows, "MAX_ROWS", 2_000)
     found = gangproof.check(pool, rule="lax", jobs=Between(1, 2), size=Between(1, 9), quota=Between(1, 60))
-    with pytest.warns(UserWarning, match="sample of 5,400 sets"):
+    with pytest.warns(UserWarning, match="sample of 5,400 configurations"):
         first, second = found.rows(), found.rows()
     assert first == second
     assert len({(row["size"], row["quota"]) for row in first}) == 2_000
@@ -298,7 +298,7 @@ def test_the_command_writes_each_format_and_its_advice_repeats_the_run(tmp_path,
     assert cli.run([*shlex.split(repeat)[1:], "--json"]) == 1
     assert json.loads(capsys.readouterr().out)["ranges"] is None
     assert cli.run([*words, "--trace-format", "markdown"]) == 1
-    assert re.search(r"`within_quota` .* in 3 of \d+ sets", capsys.readouterr().out)
+    assert re.search(r"`within_quota` .* in 3 of \d+ configurations", capsys.readouterr().out)
 
 
 Edit = enum.Enum("Edit", ["none", "rejects", "silent"])
@@ -352,7 +352,7 @@ def rejecting(**sizes):
 def test_rejecting_a_set_that_had_no_fault_is_a_cost_also_for_a_variation_alone():
     for found in (edited("rejects"), gangproof.diff(rejecting, **STEPS)):
         assert (found.ranges.only_old, counts(found, "within_limit")) == (45, {"rejected": 36})
-        assert "removes no run" not in str(found)
+        assert "forbids no run" not in " ".join(str(found).split())
         assert not found.effect.is_none
 
 
@@ -507,7 +507,7 @@ def renamed(is_new, *, last=5, slack=3):
 def test_the_headline_claims_no_healing_if_the_old_statement_was_not_checked():
     found = gangproof.diff(renamed(False), renamed(True), limit=Between(2, 9))
     assert (found.outcome, counts(found, "within_limit")) == (Outcome.VIOLATED, {"healed": 2})
-    assert "heals" not in found.reason
+    assert "fixes" not in found.reason
     assert "within_limit" in found.reason
 
 
@@ -567,7 +567,7 @@ def test_a_property_that_fails_in_one_set_does_not_hold_as_restated(was_right):
 
     found = gangproof.diff(old, weaker, only="within_limit", **STEPS)
     assert not found["within_limit"].holds_only_as_restated
-    assert "only as restated" not in found.reason
+    assert "its own definition" not in found.reason
 
 
 def test_a_size_may_grow_beyond_its_default_beside_a_table():
@@ -713,7 +713,7 @@ def test_a_goal_that_some_sets_lose_is_in_the_headline():
 
     found = gangproof.diff(with_goal, quiet, steps=Between(1, 9))
     assert (found.outcome, counts(found, "reports")) == (Outcome.HOLDS, {"became_vacuous": 8})
-    assert "reports in 8 sets" in found.reason
+    assert "reports in 8 configurations" in found.reason
 
 
 def test_a_remaining_violation_is_kept_beside_an_undecided_set():

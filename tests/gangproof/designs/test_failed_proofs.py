@@ -8,6 +8,7 @@ import pytest
 import gangproof
 from gangproof import Outcome
 from gangproof.cli import run
+from gangproof.output.text import to_text
 from model import language
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
 from model.results.progress_lines import Notice
@@ -137,7 +138,7 @@ def test_an_unknown_has_its_searches_and_its_state_as_conditions():
     assert blocked.sizes == {"jobs": 5001}
     witnesses = ("runs[job2]", "~runs[job3]")
     assert blocked.conditions == ("~runs[job1]", "count_(runs[j] for j in Job) == 5000", *witnesses)
-    assert all(text in str(proof) for text in ("jobs=5001", "jobs=4", blocked.conditions[1]))
+    assert all(text in to_text(proof.document(verbose=True)) for text in ("jobs=5001", "jobs=4", blocked.conditions[1]))
 
 
 def test_the_text_and_the_reports_have_the_command(capsys, tmp_path):

@@ -247,7 +247,7 @@ def test_a_plain_diff_is_not_green_if_a_property_may_be_worse_in_a_scope():
 
     result = gangproof.diff(queue(1), queue(2))
     assert result.outcome == gangproof.diff(queue(1), queue(2), scopes=True).outcome == "unknown"
-    assert "in the scope large" in str(result).lower()
+    assert "configuration large" in str(result).lower()
     assert gangproof.diff(queue(1), queue(1))
 
 
@@ -258,9 +258,9 @@ def test_a_plain_diff_that_compares_one_scope_says_that_it_leaves_out_another(tm
         for name, place in (("old.py", "size + 1"), ("new.py", "max(1, 2 * size - 2)"))
     )
     text = " ".join(str(gangproof.diff(old, new)).split())
-    assert "This covers 2 sets of sizes" in text
-    assert "also compares 1 other scope" in text
-    assert "This covers" not in str(gangproof.diff(old, new, scopes=True))
+    assert "This covers the 2 declared configurations" in text
+    assert "To compare 1 other declared configuration" in text
+    assert "To compare" not in str(gangproof.diff(old, new, scopes=True))
 
 
 @pytest.mark.extended
@@ -269,7 +269,7 @@ def test_draws_that_stop_at_a_fault_call_nothing_healed_beyond_the_declared_sets
     new = limits(tmp_path / "new.py", place="min(size, 10)", burst="ite(used + size > 3, used + 12, 1)")
     result = gangproof.diff(old, new, draws=20)
     assert result.outcome == "violated"
-    assert "healed in the declared sets: fits" in headline(result)
+    assert "fixes fits in the declared configurations" in headline(result)
 
 
 @pytest.mark.extended

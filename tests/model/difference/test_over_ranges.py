@@ -29,6 +29,7 @@ EDITED = ["start", "stop", "refund", "claim", "goal", "trigger", "end", "rejects
 SELECTIONS = [None, "safe,reached", "steady,reachable", "arrives,passes", "answers,settles"]
 OF_TREND = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse"}
 IN_TABLE = ["healed", "broke", "worse", "perhaps worse", "still violated", "unknown"]
+HEADINGS = {"healed": "fixed", "broke": "broken"}
 
 
 def declared(recipe, extra=None):
@@ -166,7 +167,8 @@ def compare(old, new, only, monkeypatch):
             (name, heading): int(count) for name, *row in table for heading, count in zip(headings, row, strict=True)
         }
         for name in (change.name for change in found.properties):
-            assert [cells.get((name, word), 0) for word in IN_TABLE] == [words[name, word] for word in IN_TABLE]
+            in_table = [cells.get((name, HEADINGS.get(word, word)), 0) for word in IN_TABLE]
+            assert in_table == [words[name, word] for word in IN_TABLE]
             healed = [one[name] for one in plain if one[name].old.outcome is Outcome.VIOLATED]
             healed = [change for change in healed if word_of(change) in ("healed", "vacuous")]
             hollow = [change for change in healed if change.has_lost_a_trigger or word_of(change) == "vacuous"]

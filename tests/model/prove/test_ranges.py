@@ -76,14 +76,14 @@ def test_an_end_that_is_not_decided_is_absent(method: dict[str, Any]) -> None:
     assert "admit(j" in proof["within_quota"].verdict.how
     assert proof.to_json()["unbounded"] == {"used": ["upper"]}
     assert proof.assumes == ("values_in_range",)
-    assert "used (upper end)" in " ".join(of_proof(["counting"], counting(), proof).assumptions)
+    assert "upper end of the range of used" in " ".join(of_proof(["counting"], counting(), proof).assumptions)
 
 
 @pytest.mark.parametrize("method", [{"strengthen": False, "length": 3}, {"any_size": True}], ids=str)
 def test_nothing_holds_if_a_cell_may_be_written_twice(method: dict[str, Any]) -> None:
     proof = gangproof.prove(counting, checks=True, clashes=True, only=["within_quota"], **FAR, **method)
     assert proof.outcome is Outcome.UNKNOWN
-    assert "may write a cell twice" in proof["within_quota"].verdict.how
+    assert "may write a variable twice" in proof["within_quota"].verdict.how
 
 
 def test_a_new_certificate_proves_its_ranges(tmp_path: Path) -> None:

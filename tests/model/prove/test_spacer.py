@@ -95,8 +95,8 @@ def test_premises_are_looked_for_in_runs_though_no_claim_needed_any() -> None:
         return implies(x == 3, x < 20)
 
     proof = prove(m, properties=["soon", "late"], method=Method.SPACER, time_limit=60)
-    assert "premise" not in proof["soon"].verdict.how
-    assert "premise not seen to be true in runs of up to 2 steps: " in proof["late"].verdict.how
+    assert "not seen" not in proof["soon"].verdict.how
+    assert "condition was not seen to be true in runs of up to 2 steps: " in proof["late"].verdict.how
 
 
 @RANDOM
@@ -209,4 +209,6 @@ def test_work_that_runs_out_is_unknown_and_no_interrupt(monkeypatch: pytest.Monk
     monkeypatch.setattr("model.prove.horn.clauses._FIRST_WORK", 100)
     proof = prove(load_spec("gang", []), properties=["no_partial_gang_runs"], method=Method.SPACER, length=1)
     assert proof.outcome is Outcome.UNKNOWN
-    assert proof.claimed[0].verdict.how.startswith("no violation in runs of up to 1 steps; Spacer: gave up after")
+    assert proof.claimed[0].verdict.how.startswith(
+        "only runs of up to 1 steps are known to keep it, and Spacer: gave up"
+    )

@@ -100,7 +100,7 @@ def test_a_premise_that_is_never_true_is_vacuous() -> None:
     proof = prove(machine)
     verdict = proof["both_are_full"].verdict
     assert verdict.outcome is proof.outcome is Outcome.VACUOUS
-    assert verdict.how.startswith("premise never true: ")
+    assert verdict.how.startswith("its condition is never true: ")
     assert proof["nothing_is_lost"].verdict.outcome is Outcome.HOLDS
 
 
@@ -130,9 +130,9 @@ def test_a_premise_that_is_only_not_seen_is_a_caution() -> None:
     proof = prove(tokens(), samples=3)
     verdict = proof["nothing_is_lost"].verdict
     assert verdict.outcome is Outcome.HOLDS
-    assert "premise not seen to be true in 3 states: " in verdict.how
+    assert "condition was not seen to be true in 3 states: " in verdict.how
     short = prove(tokens(), strengthen=False, most_k=1, length=2)
-    assert "premise not seen" not in short["values_in_range"].verdict.how
+    assert "not seen" not in short["values_in_range"].verdict.how
 
 
 def test_a_stop_request_is_reported() -> None:

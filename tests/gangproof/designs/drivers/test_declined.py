@@ -96,4 +96,4 @@ def test_a_likely_slip_in_the_spec_is_no_pass_either():
 
     result = gangproof.fuzz_driver(slipped, Right, inputs=400, draws=0)
     assert (result.outcome, result.failure, result.exit_status) == ("unknown", None, 3)
-    assert "likely slip" in headline(result)
+    assert "likely mistake" in headline(result)

@@ -92,7 +92,7 @@ def test_an_exhausted_budget_keeps_proofs_and_reasons(monkeypatch):
     assert outcomes(proof) == EXPECTED
     assert all(("--effort" in verdict.how) == (verdict.outcome is Outcome.UNKNOWN) for verdict in proof.properties)
     assert "start(j)" in proof["only_early_jobs_run"].verdict.how
-    assert "enabled" in proof["deadlock_free"].verdict.how
+    assert "stuck" in proof["deadlock_free"].verdict.how
 
 
 def test_effort_raises_the_budget(monkeypatch):
