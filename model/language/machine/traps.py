@@ -17,7 +17,7 @@ from model.language.data.records import Record
 from model.language.python import bytecode
 from model.language.python.blocks import is_read
 from model.language.python.errors import Location, SpecError, nodes_at
-from model.language.python.redirection import code_of
+from model.language.python.redirection import code_of, original
 from model.language.terms.expressions import Expr
 from model.language.terms.identity import USE_EQUALITY, USE_IS_NONE
 from model.language.terms.indexing import ComputedElement
@@ -93,7 +93,7 @@ def _codes(function: FunctionType, seen: set[int], bound: object) -> Iterator[tu
         yield code, visible
         todo += [(each, visible) for each in _nested(code)]
         for name, *attributes in _paths(code):
-            owner, held = None, visible.get(name)
+            owner, held = None, original(visible.get(name))
             for attribute in attributes:
                 owner, held = held, static_attribute(held, attribute)
             if isinstance(held, FunctionType) and id(code_of(held)) not in seen and owner_of(held).is_users:
@@ -119,7 +119,7 @@ def static_attribute(owner: object, name: str) -> object:
     if owner is None:
         return None
     if isinstance(owner, Namespace):
-        return getattr(owner, name, None)
+        return original(getattr(owner, name, None))
     if isinstance(owner, Record) and name in owner._variables:
         return owner._variables[name]
     if isinstance(owner, type):

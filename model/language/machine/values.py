@@ -13,6 +13,7 @@ from model.language.machine.stages import begin_stage, sequential
 from model.language.python import bytecode
 from model.language.python.errors import SpecError, where
 from model.language.python.origins import current_site, note_built
+from model.language.python.redirection import is_translated_code
 from model.language.python.source import source_of
 from model.language.terms.definitions import define
 from model.language.terms.expressions import Const, Expr, Operand, Symbol, lift
@@ -140,7 +141,7 @@ def local(init: Operand, *, over: Any = None) -> Any:
 
 def _assigned_name(frame: FrameType) -> str | None:
     """Return the Python name that gets the result of the running call."""
-    if OPEN.recording is not None and OPEN.recording.is_translated:  # other calls stand between that and the name
+    if is_translated_code(frame.f_code):  # other calls stand between that and the name
         source = source_of(frame.f_code)
         call = None if source is None else source.expression(frame.f_code, frame.f_lasti)
         match source and call and source.parents[call]:

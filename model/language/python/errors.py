@@ -105,7 +105,7 @@ def is_diagnostic(at: Location, *others: type[ast.stmt]) -> bool:
 
 def precedence_hint(at: Location | None) -> str:
     """Return advice to append to an error if its line is like ``a == b & c < d``, and otherwise nothing."""
-    if not at:
+    if not at or owner_of(at.file).is_shipped:  # which spares a bundled spec in plain Python the parsing of its file
         return ""
     for node in nodes_at(at):
         if isinstance(node, ast.Compare):

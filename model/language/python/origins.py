@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 
 from model.language.python import bytecode
 from model.language.python.errors import INSIDE, LANGUAGE, line_of, user_frame
+from model.language.python.redirection import is_translated_code
 from model.language.python.source import remember, source_of
 
 if TYPE_CHECKING:
@@ -54,6 +55,11 @@ class Call:
     def may_have_returned(self, expr: Expr) -> bool:
         """Whether ``expr``, which was built during this call, may be its result or a copy of that."""
         return self.results is None or any(_shape(result) == _shape(expr) for result in self.results)
+
+    @property
+    def is_translated(self) -> bool:
+        """Whether the function is read as plain Python. A body may have calls of both kinds."""
+        return is_translated_code(self.code)
 
     @property
     def is_helper(self) -> bool:
@@ -132,6 +138,15 @@ class Origins:
     def sites(self) -> list[Site]:
         """The sites in the order of execution."""
         return list(self._sites.values())
+
+    @property
+    def count(self) -> int:
+        """The number of sites so far."""
+        return len(self._sites)
+
+    def forget_since(self, count: int) -> None:
+        """Keep only the first ``count`` sites, because the code after them will run again."""
+        self._sites = dict(itertools.islice(self._sites.items(), count))
 
     def site(self) -> Site | None:
         """Return the running site, or None if the language itself declares the body."""

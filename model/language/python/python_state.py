@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from gangproof.runtime.owners import Owner, owner_of
 from model.language.python import bytecode
+from model.language.python.redirection import original
 
 Namespace = Mapping[str, object]
 
@@ -123,6 +124,7 @@ class Snapshot:
 
     def add(self, name: str, value: object, attributes: tuple[str, ...], owner: Namespace) -> None:
         """Add ``value``. If it is a method, ``owner`` has the attributes of its object."""
+        value = original(value)
         kind = type(value)
         if isinstance(value, (type, int, str)) or owner_of(kind) is Owner.MODEL:
             return

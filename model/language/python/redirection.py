@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextvars import ContextVar
 from types import CodeType, FunctionType
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from model.language.python.errors import SpecError
 
@@ -21,6 +21,8 @@ BORROWING: Final = threading.RLock()
 
 TRANSLATOR: Final = ContextVar[Callable[[Any], Any] | None]("what translates a function of the user", default=None)
 """Set while a body is read as plain Python; see `model.language.translation`."""
+TRANSLATED: Final = "<translated>"
+"""The last constant of translated code."""
 
 
 def as_read(function: Any) -> Any:
@@ -30,6 +32,28 @@ def as_read(function: Any) -> Any:
     if needs_translation(function):
         raise SpecError(*function.__gangproof_needs_translation__)
     return function
+
+
+def is_translated_code(code: CodeType) -> bool:
+    """Return whether the translation has compiled ``code``."""
+    return bool(code.co_consts) and code.co_consts[-1] is TRANSLATED
+
+
+def standing_in_for(helper: FunctionType, call: Callable[..., Any]) -> FunctionType:
+    """Return a function that has the name and signature of ``helper``, but runs ``call``."""
+
+    @functools.wraps(helper)
+    def stand_in(*arguments: Any, **keywords: Any) -> Any:
+        return call(*arguments, **keywords)
+
+    return cast(FunctionType, stand_in)
+
+
+def original[T](value: T) -> T:
+    """Return the helper for which ``value`` stands in, or else ``value``. Whatever inspects a function wants that."""
+    if type(value) is FunctionType and value.__code__.co_name == "stand_in" and value.__globals__ is globals():
+        return cast(T, vars(value)["__wrapped__"])
+    return value
 
 
 def needs_translation(function: object) -> bool:

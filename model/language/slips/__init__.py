@@ -33,6 +33,7 @@ from model.language.python.codes import MachineCode
 from model.language.python.errors import Location, SpecError
 from model.language.python.marks import HOW_TO_MARK, INTENDED
 from model.language.python.origins import Site
+from model.language.python.redirection import is_translated_code
 from model.language.python.source import remember, source_of
 from model.language.slips import declaring
 from model.language.slips.cells import Cells, has_ended_its_cell
@@ -203,14 +204,14 @@ class Audit:
             from model.language.slips.lost import unused_sites
 
             # The translation builds expressions that it may not need, such as the value of a name after a branch.
-            lost = [] if recording.is_translated else unused_sites(sites, recording.expressions(result))
+            in_core = [site for site in sites if not site.call.is_translated]
+            lost = unused_sites(in_core, recording.expressions(result)) if in_core else []
             self.lost += lost
             self._add(Notes(lost=frozenset(lost)), recording.name if recording.name in self._notes else None)
             running = {(id(code), offset): code for site in sites for code, offset in site.stack()}
-            lines = {Location(code.co_filename, line_at(code, offset)) for (_, offset), code in running.items()}
-            self.reached |= lines
-            if recording.is_translated:
-                self.translated_lines |= lines
+            lines = {Location(code.co_filename, line_at(code, offset)): code for (_, offset), code in running.items()}
+            self.reached |= frozenset(lines)
+            self.translated_lines |= {line for line, code in lines.items() if is_translated_code(code)}
 
     def warnings(self, machine: Machine) -> tuple[Diagnostic, ...]:
         """Return one message for each suspicious line that is not marked as intended."""

@@ -19,6 +19,7 @@ import contextlib
 import enum
 import functools
 import inspect
+import pkgutil
 from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
@@ -243,6 +244,16 @@ def redirected_helpers() -> Iterator[list[object]]:
         yield current.arguments
 
 
+def offered(helper: FunctionType, machine: Machine) -> FunctionType:
+    """Return ``helper`` as a variation of ``machine`` gets it. Core words can call that, even if it is plain Python."""
+    if not machine._audit.translated:
+        return helper
+    # By name, because that package imports this one. A spec in core words never loads it.
+    callable_from_core = pkgutil.resolve_name("model.language.translation.boundary:callable_from_core")
+    stand_in: FunctionType = callable_from_core(helper, machine)
+    return stand_in
+
+
 def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> object:
     """Handle a call of a redirected ``helper``."""
     current = AMENDING.get()
@@ -264,7 +275,8 @@ def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[s
 def _call(target: Replacement | FunctionType, /, *arguments: Any, **keywords: Any) -> object:
     """Call a link of the chain with the arguments that were meant for the helper."""
     if isinstance(target, FunctionType):
-        return as_read(target)(*arguments, **keywords)
+        current = AMENDING.get()
+        return as_read(target if current is None else offered(target, current.machine))(*arguments, **keywords)
     return _run_as_declared(target, _own_arguments(target, arguments, keywords))
 
 

@@ -186,7 +186,7 @@ class Recording:
     repeated_locals: dict[Location, str] = field(default_factory=dict, kw_only=True)
     """The name of each Python container that holds one local variable twice, by the line that has set it."""
     passed: list[object] = field(default_factory=list, kw_only=True)
-    """The arguments of replaced helpers, which count as used."""
+    """What counts as used although the body may not have it, such as the arguments of replaced helpers."""
     ended: list[Symbol] = field(default_factory=list, kw_only=True)
     """The variables of the loops that have ended."""
     is_translated: bool = field(default=False, kw_only=True)
@@ -346,7 +346,7 @@ def record(
         return _record(name, kind, body, arguments, machine, finish)
 
     try:
-        return run(_check_writes)
+        return run(check_writes)
     except SpecError as error:
         refusal = error
     # By name, because that package imports this one. A spec in core words never loads it.
@@ -356,7 +356,7 @@ def record(
     return recorded
 
 
-def _check_writes(recording: Recording) -> None:
+def check_writes(recording: Recording) -> None:
     """Reject writes that clash in every instance. The engines detect the other clashes."""
     plain = [u for u in recording.updates if isinstance(u.condition, Const) and u.condition.raw]
     for update in plain:
@@ -396,8 +396,7 @@ def _record(
                 raise SpecError(f"{each.message} (the spec caught this error, and went on)", each.at)
         recording.finish()
         recording.attribute(origins.sites)
-        if not is_translated:
-            check_statements(origins.sites, recording.expressions(result))
+        check_statements([site for site in origins.sites if not site.call.is_translated], recording.expressions(result))
         finish(recording)
         if machine is not None:
             machine._audit.note_body(recording, origins.sites, result)

@@ -15,6 +15,7 @@ A value that does not depend on the state stays a Python value, and Python compu
 a Python bool or a boolean expression.
 
     syntax, compiling       rewrite a function's syntax tree, and compile it
+    cache                   keeps that code for the bundled specs
     runtime                 what the rewritten code calls
     reading                 the state of one run of a body
     conditions, values      build small expressions; values that depend on a condition
@@ -23,6 +24,7 @@ a Python bool or a boolean expression.
     calls                   decides what a call runs, and what it passes
     flow                    branches, ``return``, ``break`` and ``continue``
     loops                   chooses among three forms of a loop: `at_once`, `staged`, or unrolled
+    boundary                reads a helper apart from its caller, between a variation and its base
     fusing                  joins the stages of the finished action
 
 Why not diastatic-malt, the stand-alone AutoGraph? It has no converter for ``match``, ``:=``, ``is``, ``in`` or

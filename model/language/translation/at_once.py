@@ -49,7 +49,7 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
     reading = current()
     recording, returns = reading.recording, reading.functions[-1].returns
     first_update, first_guard, first_return = len(recording.updates), len(recording.guards), len(returns)
-    if reading.may_write and not recording.has_open_writes:
+    if reading.may_write and not recording.has_open_writes and not reading.is_apart:
         reading.begin_stage(recording.stage)  # which tells the reads of the pass from earlier ones
     earlier = set(recording.stages[:-1])
     start = {place: _placeholder(place[1], loop.before.values[place], scope) for place in loop.assigned}

@@ -17,13 +17,22 @@ type Recorder = Callable[[Callable[[Recording], None]], tuple[Recording, object]
 
 def record_translated(recorder: Recorder, error: SpecError, *, was_core: bool) -> tuple[Recording, object]:
     """Return the recording and the result of a body. ``error`` is why the core has not accepted it."""
-    plans: dict[Hashable, Plan] = {}
     has_bundled_cause = error.at is not None and owner_of(error.at.file) is Owner.BUNDLED
+
+    def reading(plans: dict[Hashable, Plan]) -> Reading:
+        return Reading(plans, was_core, has_bundled_cause=has_bundled_cause)
+
+    return in_rounds(lambda: recorder(_fuse), reading, error)
+
+
+def in_rounds[T](run: Callable[[], T], new_reading: Callable[[dict[Hashable, Plan]], Reading], error: SpecError) -> T:
+    """Call ``run`` with translation switched on, until all its loops have a form that fits."""
+    plans: dict[Hashable, Plan] = {}
     while True:  # each round gives one loop a more general form
-        reading = Reading(plans, was_core, has_bundled_cause=has_bundled_cause)
+        reading = new_reading(plans)
         tokens = READING.set(reading), TRANSLATOR.set(callback)
         try:
-            return recorder(_fuse)
+            return run()
         except Replan:
             continue
         except NoSource as missing:

@@ -7,6 +7,7 @@ listings, errors and proofs look for it.
 import enum
 import functools
 import operator
+import pkgutil
 import random
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
@@ -15,6 +16,7 @@ from typing import Any
 
 from gangproof.runtime.owners import owner_of
 from model.language.python.origins import STAGE
+from model.language.python.redirection import original
 from model.language.terms.amendments import is_forwarding
 from model.language.terms.expressions import Expr
 from model.language.terms.types import BOOL
@@ -48,8 +50,9 @@ class Call:
 
 def callee(function: Any) -> Any:
     """Return what runs in place of ``function``."""
-    function = definite(function)
-    if isinstance(getattr(function, "__self__", None), random.Random | Iterator) or changes_pythons_object(function):
+    function = original(definite(function))
+    owner = getattr(function, "__self__", None)
+    if (owner is not None and isinstance(owner, random.Random | Iterator)) or changes_pythons_object(function):
         check_is_certain()
     replacement = functions.replacement_of(function)
     if replacement is None and isinstance(function, type | FunctionType):
@@ -144,10 +147,15 @@ def _is_used_as_condition(mixture: Either) -> bool:
 
 def callback(function: Callable[..., Any]) -> Callable[..., Any]:
     """Return ``function`` for a caller that is not translated."""
+    called = current().calls[-1].function if current().calls else None
+    if type(called) is FunctionType and is_forwarding(called):  # so ``function`` is the replacement of that helper
+        # By name, because that module imports this one.
+        call_replacement = pkgutil.resolve_name("model.language.translation.boundary:call_replacement")
+        return functools.partial(call_replacement, function, called)
     runs: Callable[..., Any] = translated(function)
     if not is_translated(runs):
         return function
-    if current().calls and is_forwarding(current().calls[-1].function):  # which only passes the result on
+    if is_forwarding(called):  # which only passes the result on
         return runs
 
     @functools.wraps(function)

@@ -15,7 +15,7 @@ from model.language.terms.refused import NoPythonValue
 from model.language.terms.sizes import Opaque, Size, UseKind
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.translation.conditions import Condition, both, either, exists, negation
-from model.language.translation.reading import refuse
+from model.language.translation.reading import current, refuse
 from model.language.translation.values import (
     Compound,
     Either,
@@ -52,7 +52,7 @@ def truth(value: Any) -> Condition:
         return is_true
     if sort_of(value) is not None:
         return negation(is_none(value))
-    if isinstance(value, Const):
+    if isinstance(value, Const) and id(value) not in current().constants:
         return bool(value.value)
     if isinstance(value, Expr):
         if isinstance(value.type, EnumType):
@@ -67,6 +67,8 @@ def truth(value: Any) -> Condition:
 
 def equal(left: Any, right: Any) -> Any:
     """Return ``left == right``."""
+    if _are_alike(left, right):
+        return left == right
     if isinstance(left, Either):
         return left.apply(lambda value: equal(value, right))
     if isinstance(right, Either):
@@ -82,6 +84,11 @@ def equal(left: Any, right: Any) -> Any:
         return _are_one_element(left, right)
     left, right = _comparable(*_with_shares(*_beside_infinity(left, right)))
     return left == right
+
+
+def _are_alike(left: object, right: object) -> bool:
+    """Whether both are numbers, conditions or members of one enum. That is usual, and the core compares those."""
+    return isinstance(left, Expr) and (kind := type_of(left)) is not None and kind == type_of(right)
 
 
 def _are_one_element(left: Any, right: Any) -> Condition:
@@ -154,6 +161,8 @@ def _is_same_value(left: Any, right: Any) -> Any:
 
 def ordered(sign: str, left: Any, right: Any) -> Any:
     """Return ``left < right``, or the like for another ``sign``."""
+    if _are_alike(left, right) and left.type == INT:
+        return ORDERINGS[sign](left, right)
     if isinstance(left, Either) and left.second is not None:
         return left.apply(lambda value: ordered(sign, value, right))
     if isinstance(right, Either) and right.second is not None:

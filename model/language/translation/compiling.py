@@ -13,13 +13,12 @@ from typing import Any, Final
 from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode
 from model.language.python.errors import SpecError, definition
-from model.language.python.redirection import code_of
+from model.language.python.redirection import TRANSLATED, code_of, is_translated_code, original
 from model.language.python.source import first_line, source_of
 from model.language.terms.environments import CACHE
+from model.language.translation.cache import kept
 from model.language.translation.syntax import RUNTIME, Function, copied, place, rewritten
 
-_MARK: Final = "<translated>"
-"""The last constant of translated code."""
 _TELLING: Final = ("LOAD_GLOBAL", "LOAD_LOCAL", "LOAD_ATTR", "COMPARE_OP", "BINARY_OP", "IS_OP", "CONTAINS_OP")
 """The instructions by which an edit of the source is noticed. Others depend on how a file or a cell was compiled."""
 
@@ -30,6 +29,7 @@ class NoSource(SpecError):
 
 def translated(function: Any) -> Any:
     """Return the translated copy of a user's function or method. Anything else is returned as it is."""
+    function = original(function)
     kind = type(function)
     if kind is MethodType:
         inner = translated(function.__func__)
@@ -57,11 +57,15 @@ def is_translated(function: Any) -> bool:
     """Return whether ``function`` runs translated code."""
     while isinstance(function, MethodType | functools.partial):
         function = function.__func__ if isinstance(function, MethodType) else function.func
-    return type(function) is FunctionType and any(constant is _MARK for constant in function.__code__.co_consts[-1:])
+    return type(function) is FunctionType and is_translated_code(function.__code__)
 
 
 @bytecode.per_code
 def _translated_code(code: CodeType) -> CodeType:
+    return _with_runtime(kept(code, _from_source)).replace(co_name=code.co_name, co_qualname=code.co_qualname)
+
+
+def _from_source(code: CodeType) -> CodeType:
     function = next((node for node in _definitions(code) if _is_source_of(node, code)), None)
     if function is None:
         raise NoSource(
@@ -69,8 +73,7 @@ def _translated_code(code: CodeType) -> CodeType:
             "keep the spec in a file or a notebook cell, and load it again after an edit",
             definition(code),
         )
-    new = _with_runtime(_compiled(rewritten(_bare(function)), code))
-    return new.replace(co_name=code.co_name, co_qualname=code.co_qualname)
+    return _compiled(rewritten(_bare(function)), code)
 
 
 def _definitions(code: CodeType) -> list[Function]:
@@ -138,4 +141,4 @@ def _with_runtime(code: CodeType) -> CodeType:
     constants = tuple(map(replaced, code.co_consts))
     if all(map(operator.is_, constants, code.co_consts, strict=True)):  # such as a method of a local class
         return code
-    return code.replace(co_consts=(*constants, _MARK))
+    return code.replace(co_consts=(*constants, TRANSLATED))

@@ -30,6 +30,8 @@ _MAX_WRITTEN_NODES = 3_000
 _MAX_DEPTH = 40
 """A deeper one is kept in a local variable. Engines walk expressions by recursion, and so limit their depth."""
 _MAX_INDICES = 3
+_CELLS_AND_VALUES = (Read, Lookup, Symbol, Const)
+_LEAVES = (Let, *_CELLS_AND_VALUES)
 
 
 def negation(condition: Condition) -> Condition:
@@ -118,7 +120,7 @@ def _size(expr: Expr) -> int:
     """Return the number of nodes in the text of ``expr``, which has a shared part once for each use."""
     if isinstance(expr, Let) and expr.definition.is_encoding:  # a digest has its text at each use
         return 1 + _size(expr.definition.body)
-    if isinstance(expr, Let | Read | Lookup | Symbol | Const):
+    if isinstance(expr, _LEAVES) or expr.stands_for is not None:  # enabled() has guards that are recorded already
         return 1
     sizes = current().sizes
     if id(expr) not in sizes:
@@ -127,6 +129,8 @@ def _size(expr: Expr) -> int:
 
 
 def _depth(expr: Expr) -> int:
+    if isinstance(expr, _CELLS_AND_VALUES) or expr.stands_for is not None:
+        return 1
     depths = current().depths
     if id(expr) not in depths:
         depths[id(expr)] = expr, 1 + max(map(_depth, children(expr)), default=0)

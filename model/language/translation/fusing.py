@@ -16,6 +16,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from gangproof.runtime.owners import owner_of
 from model.language.python.errors import standing_at
 from model.language.python.origins import reading_in
 from model.language.terms.definitions import Definition, define, expressions_of
@@ -48,7 +49,7 @@ def fuse_stages(recording: Recording, *, has_sequence: bool) -> None:
         return
     has_locals = any(update.variable.is_local and not update.adds for update in recording.updates)
     has_loops = has_sequence or any(stage.symbols for stage in recording.stages)
-    if not (has_loops or has_locals or recording.blocks) and len(recording.updates) <= _MAX_WRITES:
+    if not (has_loops or has_locals) and len(recording.updates) <= _MAX_WRITES:
         try:
             _Flattener(recording).run()
         except _NeedsStages:
@@ -58,7 +59,7 @@ def fuse_stages(recording: Recording, *, has_sequence: bool) -> None:
     _join_independent_stages(recording)
 
 
-def _may_clash(earlier: Update, later: Update) -> bool:
+def may_clash(earlier: Update, later: Update) -> bool:
     """Whether the two could not happen at once."""
     if earlier.variable is not later.variable or (earlier.adds and later.adds):
         return False
@@ -96,8 +97,13 @@ class _Flattener:
                 with standing_at(guard.at):
                     condition = self._flat(guard.condition, self._numbers.get(guard.stage, 0))
                 guards.append(replace(guard, condition=condition, stage=None))
+            blocks = []
+            for block in recording.blocks:  # from functions in core words
+                with standing_at(block.at):
+                    conditions = (self._flat(part, self._numbers.get(block.stage, 0)) for part in block.conditions)
+                    blocks.append(replace(block, conditions=tuple(conditions), stage=None))
             updates = self._without_clashes()
-        recording.guards, recording.updates = guards, updates
+        recording.guards, recording.updates, recording.blocks = guards, updates, blocks
         _move(recording, dict.fromkeys(recording.stages[1:], recording.stages[0]))
 
     def _flat(self, expr: Expr, around: int) -> Expr:
@@ -145,7 +151,7 @@ class _Flattener:
             for first in range(second):
                 earlier, later = updates[first], updates[second]
                 originals = self._recording.updates[first], self._recording.updates[second]
-                if numbers[first] == numbers[second] or not _may_clash(*originals):
+                if numbers[first] == numbers[second] or not may_clash(*originals) or _keep_their_clash(*originals):
                     continue
                 _mark(earlier, later)
                 with standing_at(later.at):
@@ -155,6 +161,16 @@ class _Flattener:
                     else:
                         updates[first] = _unless(earlier, later)
         return [update for update in updates if not (isinstance(update.condition, Const) and not update.condition.raw)]
+
+
+def _keep_their_clash(*updates: Update) -> bool:
+    """Whether a bundled spec has made one write, and a replacement in core words the other.
+
+    Such a replacement expects both to happen at once, so the engines report it if they hit the same cell.
+    """
+    calls = [update.origin.call for update in updates if update.origin is not None]
+    is_bundled = any(call.is_translated and owner_of(call.code).is_ours for call in calls)
+    return is_bundled and not all(call.is_translated for call in calls)
 
 
 def _mark(*updates: Update) -> None:
@@ -231,7 +247,7 @@ def _join_independent_stages(recording: Recording) -> None:
     for stage in recording.stages[1:]:
         is_in_same_loops = list(map(id, stage.symbols)) == list(map(id, head.symbols))
         depends = any((stage, id(update.variable)) in read for update in joined)
-        if is_in_same_loops and not depends and not any(_may_clash(a, b) for a in joined for b in writes[stage]):
+        if is_in_same_loops and not depends and not any(may_clash(a, b) for a in joined for b in writes[stage]):
             moves[stage] = head
             joined += writes[stage]
         else:

@@ -217,7 +217,7 @@ def total(items: Sequence[Item]) -> Any:
     terms = []
     for item in items:
         value = definite(item.value)
-        if type_of(value) == BOOL or (type(value) is int and value == 1):
+        if type_of(value) == BOOL:
             terms.append(length([replace(item, is_present=both(item.is_present, truth(value)))]))
         else:
             term = definite(choice(item.is_present, value, 0))

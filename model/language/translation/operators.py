@@ -43,6 +43,7 @@ from model.language.translation.values import (
 )
 from model.language.vocabulary.shares import share
 
+_OF_ONE_CELL: Final = (Scalar, ElementScalar)
 _ARITHMETIC: Final = ("add", "sub", "mul", "floordiv", "mod")
 _OF_SETS: Final = {"or": "union", "and": "intersection", "sub": "difference"}
 _IN_PLACE: Final[dict[tuple[type, str], Callable[[Any, Any], None]]] = {
@@ -96,7 +97,7 @@ def checked(held: Any) -> Any:
 def value(held: Any) -> Any:
     """Return what a name, an attribute or a call gives at this point. A variable of one cell is read now."""
     held = checked(held)
-    if isinstance(held, Scalar | ElementScalar):
+    if isinstance(held, _OF_ONE_CELL):
         present = held.now
         current().variables[id(present)] = present, held
         return present
@@ -244,6 +245,10 @@ def flattened(whole: Any, shape: tuple[Any, ...] | None) -> list[Any]:
 
 def item(owner: Any, index: Any) -> Any:
     """Return ``owner[index]``."""
+    if isinstance(owner, VariableBase | Table):
+        cell = value(owner[index])
+        current().cells[id(cell)] = cell, owner
+        return cell
     if isinstance(owner, Either):
         return applied(lambda one: item(one, index), owner)
     if isinstance(owner, Container):
@@ -258,10 +263,7 @@ def item(owner: Any, index: Any) -> Any:
         return value(translated(type(owner).__getitem__)(owner, index))
     if isinstance(owner, collections.defaultdict) and index not in owner:
         check_is_certain()
-    found = value(owner[index])
-    if isinstance(owner, VariableBase | Table):
-        current().cells[id(found)] = found, owner
-    return found
+    return value(owner[index])
 
 
 def is_pythons_container(owner: object) -> bool:

@@ -97,6 +97,8 @@ class Reading:
     """Whether a variation reads the body again, and the core had accepted it before."""
     has_bundled_cause: bool = field(default=False, kw_only=True)
     """Whether the core has stopped at a line of a bundled spec. A user's body that led there may be in core words."""
+    is_apart: bool = field(default=False, kw_only=True)
+    """Whether it is only a helper, whose caller is in core words. Its writes then begin no stage; see `boundary`."""
     is_alive: bool = True
     """False from a ``return``, ``break`` or ``continue`` to the end of its branch."""
     has_sequence: bool = False
@@ -115,6 +117,8 @@ class Reading:
     """By identity, each value that was read from a variable of one cell, with that variable."""
     cells: dict[int, tuple[object, Any]] = field(default_factory=dict)
     """By identity, each value that was read by an index, with its variable or constant."""
+    constants: dict[int, object] = field(default_factory=dict, kw_only=True)
+    """By identity, the constants that count as conditions on the state, and so are not simplified away."""
     depths: dict[int, tuple[object, int]] = field(default_factory=dict)
     sizes: dict[int, tuple[object, int]] = field(default_factory=dict)
     """By identity, the expressions whose depth or size is known."""
@@ -151,7 +155,7 @@ class Reading:
         if any(scope.plan is None for scope in self.scopes):
             raise SpecError("a comprehension or a key must not write, require or choose; use a for statement", where())
         self.effects += 1
-        if recording.pending or len(recording.updates) > self._recorded[0]:
+        if not self.is_apart and (recording.pending or len(recording.updates) > self._recorded[0]):
             self.begin_stage(recording.stage)
         self._recorded = self._counts()
 

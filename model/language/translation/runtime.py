@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 from model.language.data.queues import ElementQueue
+from model.language.terms.expressions import Const
 from model.language.translation.calls import argument, arguments, callee, keywords, result, spread, statement
 from model.language.translation.comparisons import equal, truth
 from model.language.translation.conditions import Condition, negation
@@ -116,7 +117,7 @@ def is_true(operand: Any) -> Condition:
 
 def is_false(operand: Any) -> Condition:
     """Return ``not operand``."""
-    return negation(truth(operand))
+    return not operand.value if isinstance(operand, Const) else negation(truth(operand))
 
 
 def is_sequence(subject: Any, length: int) -> Any:

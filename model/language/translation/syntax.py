@@ -447,6 +447,10 @@ class _Rewriter(ast.NodeTransformer):
         return _call("part", *(bound and self.visit(bound) for bound in (node.lower, node.upper, node.step)))
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
+        match node:
+            # This is a count. A parameter that happens to be 1 must not make one, or a proof would see two machines.
+            case ast.Call(ast.Name("sum"), [ast.GeneratorExp(ast.Constant(1) as one)]) if type(one.value) is int:
+                one.value = True
         function = _call("callee", self.visit(node.func))
         arguments: list[ast.expr] = [
             ast.Starred(_call("arguments", self.visit(argument.value)))

@@ -5,11 +5,13 @@ from types import FunctionType, MethodType
 from typing import Any, NoReturn
 
 from gangproof.runtime.errors import UnknownAttributeError
+from gangproof.runtime.owners import owner_of
 from model.language.data.base import Derived
 from model.language.machine.machine import Machine
 from model.language.machine.traps import Namespace
 from model.language.python.errors import SpecError, is_language, where
-from model.language.python.redirection import code_of
+from model.language.python.redirection import code_of, original
+from model.language.terms.amendments import offered
 from model.language.terms.environments import Directory
 from model.language.terms.variables import VariableBase
 
@@ -35,7 +37,7 @@ class State(Namespace, Directory):
             for name in list(values) if only is None else [only]:
                 if name not in values:
                     continue
-                value = values[name]
+                value = original(values[name])
                 if not isinstance(value, VariableBase | Derived | Machine | State):
                     found.setdefault(name, value)
                 elif isinstance(value, Derived) or (isinstance(value, VariableBase) and machine._owns(value)):
@@ -51,8 +53,11 @@ class State(Namespace, Directory):
     def __getattr__(self, name: str) -> object:
         if name.startswith("__"):
             raise AttributeError(name)
+        machine: Machine = vars(self)["_machine"]
         found = self._find(name)
-        return vars(self)["_machine"]._amendments.enums.get(found, found) if isinstance(found, type) else found
+        if type(found) is FunctionType and _is_helper(found) and owner_of(found).is_spec:
+            return offered(found, machine)
+        return machine._amendments.enums.get(found, found) if isinstance(found, type) else found
 
     def _find(self, name: str) -> object:
         machine: Machine = vars(self)["_machine"]

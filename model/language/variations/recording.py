@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from gangproof.runtime.errors import check_call
 from model.language.machine.machine import Machine
+from model.language.python.redirection import original
 from model.language.storage.lineage import WordedEdit, snapshot
 from model.language.variations.wording import wording_of
 
@@ -34,6 +35,7 @@ def _recording(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(method)
     def edit(self: Machine, /, *arguments: Any, **keywords: Any) -> Any:
         check_call(method, (self, *arguments), keywords)
+        arguments, keywords = tuple(map(original, arguments)), {key: original(value) for key, value in keywords.items()}
         if self.bundled is None or _EDITING.get() is self:
             return method(self, *arguments, **keywords)
 
@@ -50,7 +52,8 @@ def _recording(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
             finally:
                 _EDITING.reset(token)
             if body is None and isinstance(result, FunctionType) and not any(result is value for value in given):
-                return lambda function: recorded(lambda: result(function), function)  # it has made a decorator
+                # It has made a decorator.
+                return lambda function: recorded(lambda: result(original(function)), original(function))
             if wording is not None:
                 self._edits += (WordedEdit(wording, before, snapshot(self)),)
             return result

@@ -20,6 +20,7 @@ from gangproof.runtime.owners import owner_of
 from gangproof.runtime.signatures import annotations_of
 from model.language.data.base import Derived
 from model.language.machine.machine import Machine
+from model.language.python.redirection import original
 from model.language.python.source import source_of
 from model.language.storage.lineage import shape_of
 from model.language.terms.components import Action
@@ -105,7 +106,7 @@ class _Reader:
             case MethodType():
                 return ["method", self.describe(value.__self__), value.__name__]
             case FunctionType():
-                return self._function(value)
+                return self._function(original(value))
             case ModuleType():
                 return self._module(value)
         return self._object(value)

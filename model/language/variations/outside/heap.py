@@ -6,6 +6,7 @@ from collections.abc import Callable, Hashable, Iterable, Mapping
 from types import MethodType
 from typing import Any, Final
 
+from model.language.python.redirection import original
 from model.language.variations.lookup import State
 from model.language.variations.outside.things import (
     ATOMS,
@@ -66,6 +67,7 @@ class Heap:
         """Return the thing for the object ``value``."""
         if type(value) in ATOMS:
             return self.data
+        value = original(value)
         if type(value) is MethodType or (inspect.isbuiltin(value) and is_plain_container(value.__self__)):
             return self._method(value, self.existing(value.__self__, global_names))
         if id(value) not in self._things:
