@@ -104,6 +104,13 @@ class Difference:
         """Return whether a release has this behaviour."""
         return version in Since(*self.since) and version not in Since(*self.fixed_in)
 
+    def gang_names(self, prediction: Prediction) -> list[str]:
+        """Return the gangs that it can affect. No release admits a gang whose pods fit no node."""
+        gangs = list(self.gangs(prediction))
+        if self.effect is ReleaseEffect.ADMITS:
+            gangs = [app for app in gangs if may_hold_a_pod(prediction.cluster.nodes, app)]
+        return list(dict.fromkeys(app.name for app in gangs))
+
     def sentence(self, title: str, version: Version) -> str:
         """Describe it for one release, and name the nearest release without it."""
         later = [release for release in self.fixed_in if version_of(release) > version]
@@ -151,7 +158,7 @@ class Releases:
         """Say that a release was not compared with the model. Return nothing if it was, or if it is unknown."""
         if not version or self.system not in COMPARED:
             return ""
-        start = f"{self.title} {'.'.join(map(str, version))} was not compared with the model, which knows"
+        start = f"{self.title} {'.'.join(map(str, version))} was not compared with gangproof's model, which knows"
         if is_beyond_compared(self.system, version):
             return f"{start} the releases up to {nearest_compared(self.system, version)}"
         major, minor, _ = version_of(COMPARED[self.system][0])
@@ -163,10 +170,7 @@ class Releases:
         if not version or not prediction.cluster.applications:
             return
         for difference in self.differences_of(version):
-            gangs = list(difference.gangs(prediction))
-            if difference.effect is ReleaseEffect.ADMITS:
-                gangs = [app for app in gangs if may_hold_a_pod(prediction.cluster.nodes, app)]
-            for name in dict.fromkeys(app.name for app in gangs):
+            for name in difference.gang_names(prediction):
                 yield difference.effect.caveat(
                     f"{difference.sentence(self.title, version)} ({difference.source})", name
                 )

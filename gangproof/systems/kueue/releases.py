@@ -13,8 +13,14 @@ from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.flavor_quota import quota_tree
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy
 from reference.framework.scores import HOSTNAME
-from reference.manifests.core.release_table import KUEUE_IF_UNKNOWN, nearest_compared
+from reference.manifests.core.release_table import (
+    COMPARED,
+    KUEUE_IF_UNKNOWN,
+    KUEUE_PREFERS_VIABLE_FLAVORS,
+    nearest_compared,
+)
 from reference.manifests.core.releases import version_of
+from reference.manifests.kueue.release import changes_of, feature_gates
 
 
 def _settings(now: Prediction) -> KueueSettings:
@@ -153,6 +159,36 @@ _OF_THE_MODELLED_RELEASE: Final = (
 """The model leaves these out, so they also apply if the release is unknown."""
 
 
+_NEWEST: Final = COMPARED["kueue"][-1]
+_HOW_TO_NAME: Final = (
+    "The input shows no version of Kueue. To name yours, use a snapshot, or add a ConfigMap named kueue-version with "
+    "the labels app.kubernetes.io/name: kueue and app.kubernetes.io/version"
+)
+
+
+def _with_newest_rules(cluster: Cluster) -> Cluster:
+    version, settings = version_of(_NEWEST), cluster.settings.kueue or KueueSettings()
+    newest = replace(
+        settings,
+        changes=changes_of(version, feature_gates(None, version)),
+        prefers_viable_flavors=version in KUEUE_PREFERS_VIABLE_FLAVORS,
+    )
+    return replace(cluster, settings=replace(cluster.settings, kueue=newest))
+
+
+def _decided_otherwise_by_newest(now: Prediction) -> Iterator[Caveat]:
+    """Yield a caveat for each gang that starts now under only one of the modelled and the newest release."""
+    settings = _settings(now)
+    # The newer rules are about preemption and topology. Without either, a second cycle would be wasted.
+    if not (now.cluster.applications and (settings.preempts or any(flavor.levels for flavor in settings.flavors))):
+        return
+    modelled, newest = set(now.placement.admitted), set(now.of_variant(_with_newest_rules).admitted)
+    for name in sorted(modelled ^ newest):
+        effect = ReleaseEffect.ADMITS if name in newest else ReleaseEffect.BLOCKS
+        starts, waits = (_NEWEST, RELEASES.modelled) if name in newest else (RELEASES.modelled, _NEWEST)
+        yield effect.caveat(f"{name} starts now under Kueue {starts}, but not under {waits}. {_HOW_TO_NAME}", name)
+
+
 class _KueueReleases(Releases):
     def describe(self, tag: str) -> Release:
         """The model follows a newer release, as far as that was compared."""
@@ -164,10 +200,16 @@ class _KueueReleases(Releases):
 
     def caveats(self, prediction: Prediction) -> Iterator[Caveat]:
         yield from super().caveats(prediction)
-        if not version_of(prediction.cluster.release):
-            for each in _OF_THE_MODELLED_RELEASE:
-                text = f"{each.sentence(self.title, version_of(self.modelled))} ({each.source})"
-                yield from (each.effect.caveat(text, app.name) for app in each.gangs(prediction))
+        if version_of(prediction.cluster.release):
+            return
+        for each in _OF_THE_MODELLED_RELEASE:
+            text = f"{each.sentence(self.title, version_of(self.modelled))} ({each.source})"
+            yield from (each.effect.caveat(text, app.name) for app in each.gangs(prediction))
+        yield from _decided_otherwise_by_newest(prediction)
+        modelled = self.differences_of(KUEUE_IF_UNKNOWN)
+        for later in (each for each in self.differences_of(version_of(_NEWEST)) if each not in modelled):
+            text = f"Kueue {_NEWEST} {later.text} ({later.source}). {_HOW_TO_NAME}"
+            yield from (later.effect.caveat(text, name) for name in later.gang_names(prediction))
 
 
 RELEASES: Final[Releases] = _KueueReleases(

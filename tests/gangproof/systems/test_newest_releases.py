@@ -224,6 +224,22 @@ def test_kueue_checks_the_nodes_of_a_rack(file, release, starts, first_rack):
     assert ({each.node for each in placement.assignments} == {"b1", "b2"}) is starts
 
 
+def version_label(version):
+    labels = {"app.kubernetes.io/name": "kueue", "app.kubernetes.io/version": version}
+    return obj("v1", "ConfigMap", "kueue-version", {"labels": labels})
+
+
+@pytest.mark.parametrize(
+    ("first_cpus", "version", "expected"),
+    [(6, None, "unknown"), (6, "0.17.8", "never"), (6, "0.21.2", "starts"), (4, None, "starts")],
+)
+def test_without_a_version_a_gang_is_unknown_only_if_the_releases_differ(file, first_cpus, version, expected):
+    cpus = {"a1": first_cpus, "a2": 8 - first_cpus, "b1": 4, "b2": 4}
+    nodes = [node(name, cpu=cpu, rack=name[0], pool="a") for name, cpu in cpus.items()]
+    gang = job(pods=2, annotations={"kueue.x-k8s.io/podset-required-topology": "rack"})
+    assert outlook(file(*nodes, *racks(), gang, *([version_label(version)] if version else []))) == expected
+
+
 @pytest.mark.parametrize(("release", "chosen"), [("0.20.5", "a1"), ("0.20.6", "b1")])
 def test_kueue_breaks_a_tie_by_the_fullest_rack(file, release, chosen):
     topology = kueue_object("Topology", "racks", {"levels": [{"nodeLabel": "rack"}, {"nodeLabel": HOST}]})
@@ -357,3 +373,8 @@ def test_a_change_that_the_model_does_not_follow_is_a_doubt(file, objects, image
 
     assert not subjects(before)
     assert subjects(after)
+
+
+@pytest.mark.parametrize("objects", [[*hosts("f", "g"), job("a"), job("b")], incomplete_slice()])
+def test_an_unknown_release_of_kueue_may_have_the_later_changes(file, objects):
+    assert "release admits" in {caveat.subject for caveat in gangproof.schedule(file(*objects)).caveats}
