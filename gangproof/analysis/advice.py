@@ -31,20 +31,22 @@ _NEXT_STEP: Final = {
 
 def tried(orders: int) -> str:
     """Name the orders that an answer rests on."""
-    return "the only order that was tried" if orders == 1 else f"all {orders} orders that were tried"
+    return (
+        "the only order of events that was tried" if orders == 1 else f"all {orders} orders of events that were tried"
+    )
 
 
 def probably_holds(orders: int, gap: str, limit: str, *, is_probable: bool = True) -> str:
     """Return the summary of a verdict without a violation and without a proof."""
     evidence = f"it holds in {tried(orders)}"
-    evidence = f"probably: {evidence}" if is_probable else f"{evidence}, but there are too few sample runs to judge"
+    evidence = f"probably: {evidence}" if is_probable else f"{evidence}, which is too few to judge"
     return f"{evidence}. There is no proof ({gap}), and {limit}"
 
 
 def probably(sentence: str, orders: int, limit: str, *, starts: bool = True, is_probable: bool = True) -> str:
     """Return the advice for an outlook that rests on some runs. Runs that end many jobs at once say little."""
     if not is_probable:
-        return f"Unknown: {limit}, and there are too few sample runs to judge. In {tried(orders)}: {sentence}"
+        return f"Unknown, because {limit}. {sentence} That is so in {tried(orders)}, which is too few to judge."
     return f"Probably{'' if starts else ' not'}. {sentence} That is so in {tried(orders)}, but {limit}."
 
 
@@ -60,8 +62,8 @@ def with_conditions(text: str, conditions: Sequence[Condition]) -> str:
 
 def depends_on_order(good: State, bad: State, blockers: str) -> str:
     """Describe a run in which a gang starts, and one in which it does not."""
-    orders = f"It starts if {order(good, bad)}. It does not if {order(bad, good)}"
-    return f"That depends on the order of events. {orders}: {blockers}."
+    orders = f"It starts if {order(good, bad)}. It does not start if {order(bad, good)}"
+    return f"That depends on the order of events. {orders}. In that case, {blockers}."
 
 
 def depends_on_own_pods(cause: Reason) -> str:
@@ -107,7 +109,10 @@ def end_of_wait(timers: Sequence[Timer], style: GangStyle) -> str:
             return f"The wait ends when it fails at its deadline ({duration(own)})."
         if own.kind is TimerKind.PLACEHOLDER and not own.is_harmless:
             if style is GangStyle.SOFT:
-                return f"After its {own.kind} ({duration(own)}), the pods that fit run below its minimum (Soft)."
+                return (
+                    f"After its {own.kind} ({duration(own)}), the pods that fit run below its minimum, "
+                    f"as its style is Soft."
+                )
             return f"The wait ends when it fails at its {own.kind} ({duration(own)})."
     return ""
 

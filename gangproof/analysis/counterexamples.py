@@ -75,7 +75,7 @@ def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budge
         (waiting, _FOREVER),
         (failing - freed, "can time out before starting"),
     )
-    text = "; ".join(f"{listed(own)} {fate}" for some, fate in fates if (own := [n for n in names if n in some]))
+    text = ", and ".join(f"{listed(own)} {fate}" for some, fate in fates if (own := [n for n in names if n in some]))
     return text, None if waiting else timers[0]
 
 
@@ -92,14 +92,14 @@ def _ending_timeout(model: Model, state: State, gangs: Collection[str]) -> Timer
 
 def reserved_node(analysis: Analysis, state: State, pair: Sequence[str]) -> Violation:
     """Describe a gang that holds a part while another reserves its node."""
-    text = f"{pair[0]} can hold a part while {pair[1]} reserves the node that it needs"
+    text = f"{pair[0]} can hold some of its pods while {pair[1]} reserves the node that it needs for the rest"
     found = violation(analysis.cluster, text, {name: holding(state, name) for name in pair}, state.steps)
     return replace(found, timeout=_ending_timeout(analysis.model, state, pair))
 
 
 def left_below(analysis: Analysis, state: State, reasons: Mapping[str, Reason]) -> Violation:
     """Describe the gangs that a run has left below their minimum."""
-    text = f"{listed(reasons)} can be left running below the minimum"
+    text = f"{listed(reasons)} can be left running with fewer pods than the minimum"
     return violation(analysis.cluster, text, reasons, state.steps)
 
 
@@ -114,7 +114,7 @@ def soft_timeout(analysis: Analysis, found: Found, gang: Gang) -> Violation:
     reason = Reason(
         f"{outcome} after its Soft timeout. Until then it {cause}", ReasonCode.PLACEHOLDER_TIMEOUT, **details
     ).with_gang_subject()
-    text = f"{gang.name} can time out and run without its minimum (Soft)"
+    text = f"{gang.name} can time out and then run with fewer pods than its minimum, as its style is Soft"
     return violation(analysis.cluster, text, {gang.name: reason}, found.state.steps)
 
 
@@ -145,7 +145,7 @@ def already_below(analysis: Analysis) -> Violation | None:
                 continue
             cause = cause_of(present, name)
         reasons[name] = prefixed(f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs", cause)
-    text = f"{listed(reasons, 'is', 'are')} running below the minimum"
+    text = f"{listed(reasons, 'is', 'are')} running with fewer pods than the minimum"
     return violation(analysis.cluster, text, reasons, in_snapshot=True) if reasons else None
 
 
@@ -163,7 +163,7 @@ def deadlock(analysis: Analysis, state: State, workloads: Sequence[str], budget:
     gangs = (gang for name in workloads for gang in state.members[name][0] if gang.lacks_pods)
     reasons = {gang.name: holding(state, gang.name) for gang in gangs}
     already = _is_in_snapshot(analysis, state, workloads, budget)
-    text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
+    text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding only some of its pods"
     text = _staged(analysis.model, state, workloads) or text
     found = violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
     holdings = {name: _holding_of(state.gangs[name]) for name in reasons}

@@ -19,7 +19,7 @@ class DoubtCode(enum.StrEnum):
     """Why the runs of the model do not decide a question. A search that stops early has a `StopReason` instead."""
 
     CAVEAT = enum.auto()
-    """Something is not modelled. The details ``subject`` and ``effects`` are those of the caveat."""
+    """Something is not modelled. The details ``subject``, ``effects`` and ``gang`` are those of the caveat."""
     UNSUPPORTED_GANG = enum.auto()
     UNCERTAIN_END = enum.auto()
     """A gang starts only after work that may never end."""
@@ -53,7 +53,9 @@ class DoubtCode(enum.StrEnum):
 
 def doubt_from(caveat: Caveat, text: str = "") -> Diagnostic:
     """Return the doubt that a caveat raises. It has the text of the caveat, unless another is given."""
-    return Diagnostic(DoubtCode.CAVEAT, text or caveat.text, subject=caveat.subject, effects=caveat.effects)
+    return Diagnostic(
+        DoubtCode.CAVEAT, text or caveat.text, subject=caveat.subject, effects=caveat.effects, gang=caveat.gang
+    )
 
 
 def kind_of(doubt: str) -> Hashable:

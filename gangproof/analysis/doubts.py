@@ -24,7 +24,10 @@ class StartDoubts:
         if doubt := self._support.against_start(name):
             return doubt
         if self.is_behind_unsure(name):
-            return Diagnostic(DoubtCode.BEHIND_UNSURE, f"{listed(self.unsure)} may never start, and keep what it needs")
+            return Diagnostic(
+                DoubtCode.BEHIND_UNSURE,
+                f"{listed(self.unsure)} may never start, and may keep the resources that this gang needs",
+            )
         return None
 
     def is_behind_unsure(self, name: str) -> bool:

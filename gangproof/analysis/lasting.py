@@ -78,7 +78,7 @@ class _Prover:
                 if self._arrivals.has_quota(self._arrivals.shapes[name] for name in copies):
                     return may_not_last(question, f"unless a ResourceQuota refuses them: {text}")
                 return Result(question, Verdict.VIOLATED, text, violations=(first,))
-        text = "no proof for any number of gangs was found, and no run against it"
+        text = "gangproof found neither a proof for any number of gangs nor a counterexample"
         return replace(may_not_last(question, text), is_unrefuted=True)
 
     def _proof(self, question: Question) -> str:

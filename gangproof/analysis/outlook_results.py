@@ -11,6 +11,7 @@ from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.start_status import Start, StartStatus
 from gangproof.runtime.diagnostic import Diagnostic
 from reference.cluster import Caveat, Placement, Reason, ReasonCode
+from reference.cluster.reasons import clauses, prefixed
 
 
 class Outlook(enum.Enum):
@@ -111,18 +112,22 @@ class Diagnosis:
             start = Start.AFTER_TIMEOUT if self.after_timeouts else Start.WAITS
         return StartStatus(start, self.reason, self.after_timeouts)
 
+    def _reason_in_the_model(self) -> Reason:
+        opening = "in gangproof's model, it " if self.reason.has_gang_subject else "in gangproof's model, it waits: "
+        return prefixed(opening, self.reason)
+
     def with_status(self, status: StartStatus) -> Diagnosis:
         """Return the diagnosis with an open status as its reason. A gang that may start now is not blocked for sure."""
         if not status.is_open or self.status.is_open:
             return self
         is_race = status.start is Start.DEPENDS_ON_ORDER
-        text = status.reason if is_race else f"{status.reason}. In the model: {self.reason}"
+        text = status.reason if is_race else clauses(status.reason, self._reason_in_the_model())
         # The reason of a gang that starts in the likeliest order already describes its race.
         code = self.reason.code if is_race and self.starts_in_likeliest_order else ReasonCode.UNSUPPORTED
         reason = Reason(text, code, **self.reason.details)
         found = replace(self, reason=reason, is_race=is_race, modelled_reason=self.reason, reason_doubt=status.doubt)
         if self.outlook in BLOCKED:
-            return replace(found, outlook=Outlook.UNKNOWN, advice=f"Unknown. In the model: {self.advice}")
+            return replace(found, outlook=Outlook.UNKNOWN, advice=f"Unknown. In gangproof's model: {self.advice}")
         return found
 
 

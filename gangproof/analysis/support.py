@@ -24,6 +24,7 @@ EXPECTED_RIVAL: Final = "expected rival"
 """The subject of a caveat about a gang that may lose its room to ``Cluster.expected``, unless it starts at once."""
 EXPECTED_PREEMPTOR: Final = "expected preemptor"
 OVERDUE_EVICTION: Final = "overdue eviction"
+CONTRADICTION: Final = "contradiction"
 
 _BLOCKING: Final = Effect.BLOCKS | Effect.BLOCKS_LATER | Effect.TERMINATES
 _DEFAULTED: Final = Effect.ASSUMES | Effect.HIDES_USAGE
@@ -173,7 +174,7 @@ class Support:
         """
         doubts = {name: text for name in self._waiting & self._gangs.keys() if (text := self._contradiction(name))}
         names = sorted(doubts.keys() & starting()) if doubts else ()
-        return tuple(Caveat("contradiction", doubts[name].message, name) for name in names)
+        return tuple(Caveat(CONTRADICTION, doubts[name].message, name) for name in names)
 
     def _contradiction(self, name: str) -> Diagnostic | None:
         gang, now = self._gangs[name], self._cluster.taken_at
@@ -222,7 +223,7 @@ class Support:
     def against_refusal(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> Diagnostic | None:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""
         if reason.code is ReasonCode.UNSUPPORTED:
-            return Diagnostic(DoubtCode.UNSUPPORTED_GANG, f"{name} is not modelled: {reason}")
+            return Diagnostic(DoubtCode.UNSUPPORTED_GANG, f"gangproof does not model {name}: {reason}")
         return self._held_blocker(name, reason) or self._against_cause(name, reason, is_hopeless=is_hopeless)
 
     def _against_cause(self, name: str, reason: Reason, *, is_hopeless: bool) -> Diagnostic | None:
@@ -311,7 +312,7 @@ class Support:
 
 
 def _contradicted(gang: str, evidence: str) -> Diagnostic:
-    text = f"{gang} fits in the model, but the cluster has left it pending{evidence}"
+    text = f"{gang} fits in gangproof's model, but the cluster has left it pending{evidence}"
     return Diagnostic(DoubtCode.CONTRADICTION, text)
 
 

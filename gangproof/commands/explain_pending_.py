@@ -29,7 +29,7 @@ def command(paths: tuple[str, ...], gang: str | None, as_json: bool, verbose: bo
     INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
     GANG is the name of a gang, of its Job or other owner, or of one of its pods.
-    Without it, summarise all pending gangs by cause.
+    Without GANG, the answer groups all pending gangs by cause.
 
     Exit status: 0 answered, 2 bad input, 3 part of the answer is unknown.
     """

@@ -15,7 +15,7 @@ from gangproof.commands.terminal import print_result
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(paths: tuple[str, ...], system: str | None, as_json: bool, reports: Reports) -> int:
-    """Find gangs that cannot be admitted or that can deadlock.
+    """Find known mistakes in manifests, such as a gang that exceeds its quota.
 
     INPUT is manifests, a queue configuration, native JSON, or a Ray cluster YAML.
     docs/clusters/reviewing.md lists the rules.

@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     "-o",
     "--output",
     type=click.Path(dir_okay=False, path_type=Path),
-    help="Write the page here.  [default: report.html, or none with --json]",
+    help="Write the HTML report here.  [default: report.html, or none with --json]",
 )
 @click.option(
     "--fixes",
@@ -55,14 +55,14 @@ if TYPE_CHECKING:
 @click.option(
     "--draws",
     type=Count(0),
-    help="Test the configuration with N drawn workloads.  [default: 100 or more if the input has no gangs]",
+    help="Test the configuration with this many random workloads.  [default: 100 or more if the input has no gangs]",
 )
-@click.option("--seed", type=Count(0), default=0, show_default=True, help="Seed of the drawn workloads.")
+@click.option("--seed", type=Count(0), default=0, show_default=True, help="Seed of the random workloads.")
 @click.option(
     "--workload",
     metavar="DIR",
     type=click.Path(file_okay=False, path_type=Path),
-    help="Write the drawn workload that breaks the configuration into this new or empty directory.",
+    help="Write the random workload that breaks the configuration into this new or empty directory.",
 )
 @system_option
 @single_option(
@@ -82,19 +82,19 @@ if TYPE_CHECKING:
     type=Seconds(),
     default=60.0,
     show_default=True,
-    help="Seconds for the solver, for the search for fixes, and for the drawn workloads.",
+    help="Seconds for the solver, for the search for fixes, and for the random workloads.",
 )
 @click.option(
     "--check-time-limit",
     type=Seconds(),
     default=30.0,
     show_default=True,
-    help="Time limit of each verification search, in seconds.",
+    help="Seconds for each of the four checks.",
 )
 @click.option(
     "--total-time-limit",
     type=Seconds(),
-    help="Seconds for the whole command. What is undecided by then is unknown.  "
+    help="Seconds for the whole command. What has no answer by then is UNKNOWN.  "
     "[default: 180, or none if you set one of the two limits above]",
 )
 @gang_seed_option
@@ -104,27 +104,29 @@ if TYPE_CHECKING:
 def command(
     paths: tuple[str, ...], output: Path | None, as_json: bool, verbose: bool, reports: Reports, **options: Any
 ) -> int:
-    """Verify a cluster, compare its scheduler with the optimum, lint it, and write an HTML page.
+    """Check whether a cluster's gangs can deadlock or wait forever, and find fixes.
 
     INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
-    Verification asks whether gangs can deadlock, run below their minimum or never start, and whether quotas hold.
+    The review has four checks: whether gangs can deadlock, run below their minimum or never start, and whether queues
+    keep to their quotas. It also compares the scheduler with the best placement, runs lint, and writes an HTML report.
 
-    If the input has no gangs, the review draws workloads, and looks for one that breaks the configuration.
+    If the input has no gangs, the review tries random workloads, and looks for one that breaks the configuration.
     For a cluster that is only planned, give its queues and --nodes.
 
     Two paths that are each a whole input are compared as BEFORE and AFTER. The review then fails if AFTER has a
     violation. With --fail-on-regression, it fails only if AFTER is worse than BEFORE.
 
-    Exit status: 0 no violation; 1 a check is violated, now or with more such gangs, there is an eviction loop, or
-    placement validation failed; 2 bad input; 3 a check or the optimum is undecided.
+    The exit status is 1 if a check is violated, now or when more gangs like the present ones arrive. It is also 1 for
+    an eviction loop or an invalid placement. Otherwise it is 3 if a part of the answer is unknown, and 0 if not. Bad
+    input gives 2.
     """
     if output is None and not as_json:
         output = Path("report.html")
     result = gangproof.review_cluster(*paths, output=output, **without_default_limits(options))
     print_result(result, as_json, verbose=verbose)
     if not as_json:
-        page = f"The page is in {output}{'' if verbose else '; --verbose has details'}."
+        page = f"The full report is in {output}."
         click.echo(paragraph(" ".join([page, *_other_files(result.review, options["fixes"], options["workload"])])))
     if reports:
         from gangproof.commands.ci.reviews import of_review
@@ -136,12 +138,18 @@ def command(
 def _other_files(review: Review, fixes: Path | None, workload: Path | None) -> Iterator[str]:
     breaking = review.draws.breaking if review.draws else None
     if breaking:
-        yield f"The workload is in {workload}." if workload else "To get the workload's manifests, add --workload DIR."
+        yield (
+            f"The workload is in {workload}."
+            if workload
+            else "To get the manifests of these gangs, add --workload DIR."
+        )
+    if not fixes and review.fixes and any(problem.offered for problem in review.fixes.problems):
+        yield "It has the patch and the commands for each fix."
     if fixes and review.fixes:
         setting = review.draws.setting if review.draws else None
         if review.placed.plan or any(problem.offered for problem in review.fixes.problems):
-            yield f"{fixes / 'README.txt'} lists all fixes and how to apply them."
+            yield f"To apply a fix, follow {fixes / 'README.txt'}."
         elif not setting:
             yield "No fix is proposed."
         if setting:
-            yield f"The setting is in {fixes}."
+            yield f"The patch for the setting is in {fixes}."

@@ -45,10 +45,10 @@ _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 @click.option("--ray-config", type=_FILE, help="The cluster YAML or RayCluster.  [default: the autoscaler's own file]")
 @click.option("--ray-python", type=_FILE, help="A Python with Ray.  [default: that of the ray command]")
 def command(output: Path, ray: str | None, **options: Any) -> int:
-    """Collect nodes, pods, workloads, queues and scheduler configuration with kubectl, read-only.
+    """Save a cluster's nodes, pods, queues and scheduler settings in one file.
 
-    Only the fields that bear on scheduling are kept, and Secrets are never requested. A resource that you may not list
-    is reported, and becomes a caveat of the answers that it can affect.
+    The command only reads, through kubectl. It keeps only the fields that affect scheduling, and never requests
+    Secrets. If you may not list a resource, it warns you, and each later answer that depends on that resource says so.
 
     With --ray, collect Ray's nodes, demand and node types through your own installation of Ray, read-only.
 
@@ -58,7 +58,7 @@ def command(output: Path, ray: str | None, **options: Any) -> int:
 
     to_stdout = output == Path("-")
     snapshot = gangproof.snapshot(None if to_stdout else output, ray=ray, **options)
-    names = "are anonymized" if options["anonymize"] else "are kept; --anonymize replaces them"
+    names = "are anonymized" if options["anonymize"] else "are kept. To replace them, add --anonymize"
     if isinstance(snapshot, RaySnapshot):
         return _ray(snapshot, output, names)
     if to_stdout:
@@ -67,7 +67,7 @@ def command(output: Path, ray: str | None, **options: Any) -> int:
         return 0
     print_result(snapshot, as_json=False)
     echo(f"\nWrote {sum(map(len, snapshot.objects.values()))} objects. Names and labels {names}.")
-    echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
+    echo(f"To review the cluster, run: gangproof review {shlex.quote(str(output))}")
     return 0
 
 
@@ -81,5 +81,5 @@ def _ray(snapshot: RaySnapshot, output: Path, names: str) -> int:
     nodes = len(snapshot.content["status"]["cluster_resource_state"]["node_states"])
     types = f", and the node types of {snapshot.configuration}" if snapshot.configuration else ""
     echo(paragraph(f"Wrote {nodes} nodes with their demand{types}. Names and labels {names}."))
-    echo(f"Next: gangproof explain-pending {shlex.quote(str(output))}")
+    echo(f"To see why work is pending, run: gangproof explain-pending {shlex.quote(str(output))}")
     return 0

@@ -13,13 +13,15 @@ from gangproof.commands.terminal import print_result
 @click.command("what-if")
 @cluster_input
 @table_options
-@click.option("--submit", multiple=True, metavar="FILE", help="Manifests of new workloads; may be repeated.")
+@click.option(
+    "--submit", multiple=True, metavar="FILE", help="Submit the workloads in these manifests; may be repeated."
+)
 @click.option(
     "--patch",
     "patches",
     multiple=True,
     metavar="[KIND/NAME=]FILE",
-    help="Changed objects, a merge patch or a JSON patch; may be repeated.",
+    help="Apply edited objects, a merge patch or a JSON patch; may be repeated.",
 )
 @click.option(
     "--add-nodes",
@@ -35,14 +37,17 @@ from gangproof.commands.terminal import print_result
 @click.option("--may-wait", is_flag=True, help="Exit with 0 also if a gang only has to wait.")
 @click.option("--no-evictions", is_flag=True, help="Exit with 1 if a gang starts by evicting others.")
 @click.option(
-    "-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="Write a page that compares both."
+    "-o",
+    "--output",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Write an HTML report that compares before and after.",
 )
 @system_option
 @click.option("--time-limit", type=Seconds(), default=30.0, show_default=True, help="Seconds for each search.")
 @click.option(
     "--total-time-limit",
     type=Seconds(),
-    help="Seconds for the whole command. What is undecided by then is unknown.  "
+    help="Seconds for the whole command. What has no answer by then is UNKNOWN.  "
     "[default: 90, or none if you set --time-limit]",
 )
 @click.option("--verbose", is_flag=True, help="Give the cause for each gang, and list every effect.")
@@ -57,10 +62,10 @@ def command(
     """Say what happens if you submit a manifest, apply a patch, or add or drain nodes, and when a gang starts.
 
     INPUT is a snapshot, or files or directories of manifests. Nothing is applied to a cluster.
-    About a table of jobs, ask only for --gang.
+    If INPUT is a table of jobs, only --gang applies, because the other options edit manifests.
 
-    Exit status: 0 the gangs start now, no change makes anything worse, and there is no eviction loop; 1 otherwise;
-    2 bad input; 3 unknown.
+    The exit status is 0 if the submitted or named gangs start now, the change causes no regression, and there is no
+    eviction loop. It is 1 if not, 3 if that is unknown, and 2 for bad input.
     """
     counts = {name: sum(count for count, own in add_nodes if own == name) for _, name in add_nodes}
     result = gangproof.what_if(*paths, add_nodes=counts, **without_default_limits(options))

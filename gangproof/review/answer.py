@@ -1,13 +1,16 @@
 """The answer of ``review``: the problems, their fixes, and then the verdicts."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.doubt_kinds import DoubtCode, kind_of
+from gangproof.analysis.support import CONTRADICTION
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.output.answer import first_that_fits
 from gangproof.output.document import (
     Block,
+    Bullets,
     Details,
     Headline,
     Hint,
@@ -19,24 +22,25 @@ from gangproof.output.document import (
     Status,
     Table,
 )
-from gangproof.placements.wording.placement import caveat_lines, doubts_first, release_line, validation_line
+from gangproof.placements.wording.placement import caveat_lines, doubts_first, validation_line
 from gangproof.review.build import PROBLEM_CAVEATS, Review
 from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_words
 from gangproof.review.details import details, first_lines
 from gangproof.review.difference import Changes
 from gangproof.review.draws.answer import coverage_blocks, draws_headline, setting_blocks, workload_blocks
-from gangproof.review.effects import doubt_list, effect_list, paragraphs
-from gangproof.review.fixes.report import describe, fix_lines
+from gangproof.review.effects import doubt_list, effect_list, is_about_answer, paragraphs
+from gangproof.review.fixes.report import fix_lines, fix_sentences
 from gangproof.review.loops import loops_clause
+from gangproof.review.messages import release_sentence
 from gangproof.review.problems import ReportedProblem, is_drawn, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.record import ReviewRecord
 from gangproof.review.summary import cluster_in_words, headline, placement_summary
 from gangproof.runtime.english import counted, plural
-from reference.cluster import Cluster
+from reference.cluster import Caveat, Cluster
 from reference.errors import one_line, series
 
-_MAX_LINES: Final = 45
+_MAX_LINES: Final = 36
 """The command adds the release and the name of the page."""
 _MAX_PROBLEMS: Final = 5
 _MAX_NOTES: Final = 3
@@ -57,25 +61,29 @@ def review_document(result: ReviewRecord, *, verbose: bool = False, with_fixes: 
             yield from _violated_afterwards(review)
         if changes.regressions and isinstance(review.subject.question, Cluster) and review.subject.has_gangs:
             yield _SEARCH_FOR_FIXES
-    yield validation_line(review.subject.has_unapplied_manifests)
-    yield release_line(review.subject.release)
+    yield validation_line(verbose and review.subject.has_unapplied_manifests)
+    yield release_sentence(review.subject.release)
 
 
 def _differences(changes: Changes, verbose: bool) -> Lines:
     """Return the changed settings, their effects, and what may hide others."""
-    count = f"{counted(len(changes.settings), 'difference')} in the input"
+    count = f"The review found {counted(len(changes.regressions), 'regression')} in this change"
     if changes.after.loops:
         count += f" (afterwards, {loops_clause(changes.after.loops)})"
+    differences = (
+        f"The two inputs have {counted(len(changes.settings), 'difference')}{':' if changes.settings else '.'}"
+    )
     settings = first_lines([f"- {setting.name}: {setting.before} -> {setting.after}" for setting in changes.settings])
     rows = [(setting.name, setting.before, setting.after) for setting in changes.settings]
     in_comment = Only(Medium.COMMENT, [Table(("setting", "before", "after"), rows, may_be_cut=True)])
     return Lines(
         [
-            Headline(count),
+            Headline(f"{count}."),
+            differences,
             Only(~Medium.COMMENT, [settings]),
             in_comment,
             effect_list(changes, verbose=verbose),
-            doubt_list(changes),
+            doubt_list(changes, verbose=verbose),
         ]
     )
 
@@ -85,7 +93,7 @@ def _violated_afterwards(review: Review) -> Iterator[Block]:
     titles = [f"'{check.title}'" for check in review.checks if check.result.verdict is Verdict.VIOLATED]
     titles += [f"'{result.question.title}' with more gangs" for result in review.lasting if result.violations]
     if titles:
-        yield f"VIOLATED after the change: {series(titles)}."
+        yield f"VIOLATED after the change: the {plural('check', len(titles))} {series(titles)}."
 
 
 def _whole(review: Review) -> Iterator[Block]:
@@ -121,16 +129,19 @@ def _short(
     yield Lines(list(_problems(found, count)))
     questions = open_questions(review, found)[: None if verbose else max(count - len(found), 0)]
     yield Lines([_problem(question) for question in questions])
+    explained = {gang for question in questions for gang in question.gangs[:1]}  # only the first gets its cause
     if is_about_input:
-        yield Only(Medium.TERMINAL, [paragraphs(_fixes(review, found, count, verbose, Medium.TERMINAL))])
-        yield Only(~Medium.TERMINAL, [paragraphs(_fixes(review, found, count, verbose=True, medium=Medium.COMMENT))])
+        yield Only(Medium.TERMINAL, list(_fixes(review, found, count, verbose, Medium.TERMINAL)))
+        yield Only(~Medium.TERMINAL, list(_fixes(review, found, count, verbose=True, medium=Medium.COMMENT)))
     yield from () if own else setting
-    yield Lines(list(_verdicts(review, found)))
+    yield from _verdicts(review, found, explained)
     if draws:
         yield from coverage_blocks(draws, cluster_in_words(review), verbose=verbose)
     if review.subject.has_gangs:
-        yield Lines([paragraphs(_outlooks(review)), *_loss(review), one_line(placement_summary(review))])
-    yield paragraphs(_notes(review, notes))
+        named = {gang for problem in (*found[:count], *questions) for gang in problem.gangs}
+        yield Lines([paragraphs(_outlooks(review, named)), one_line(placement_summary(review))])
+        yield Lines(list(_loss(review)))
+    yield paragraphs(_notes(review, notes, explained))
 
 
 def _loss(review: Review) -> Iterator[Block]:
@@ -141,7 +152,7 @@ def _loss(review: Review) -> Iterator[Block]:
 
 
 def _more(count: int, noun: str) -> Hint:
-    return Hint(f"... and {counted(count, f'more {noun}')}", command="--verbose lists all")
+    return Hint(f"... and {counted(count, f'more {noun}')}", command="To list them all, add --verbose")
 
 
 def _problems(found: Sequence[ReportedProblem], count: int) -> Iterator[Block]:
@@ -153,27 +164,36 @@ def _problems(found: Sequence[ReportedProblem], count: int) -> Iterator[Block]:
 
 
 def _problem(problem: ReportedProblem, number: str = "") -> Section:
-    return Section(one_line(f"{number}{problem.title}."), [one_line(" ".join(problem.why))])
+    return Section(one_line(f"{number}{problem.title}."), list(map(one_line, problem.why)))
 
 
 def _fixes(
     review: Review, found: Sequence[ReportedProblem], count: int, verbose: bool, medium: Medium
-) -> Iterator[str | Hint]:
+) -> Iterator[Block]:
     known = remedies(found, review.fixes, medium)
-    for each in (each for each in known if each.numbers[0] <= count):
-        yield f"{each.label}: {describe(each.fixes[0], verbose=verbose) if each.fixes else each.why_none}"
+    for remedy in (remedy for remedy in known if remedy.numbers[0] <= count):
+        change, *effects = fix_sentences(remedy.fixes[0], verbose=verbose) if remedy.fixes else [remedy.why_none]
+        yield Lines([one_line(f"{remedy.label}: {change}"), Bullets(effects)])
+    yield paragraphs(_about_fixes(review, found, verbose, medium, has_remedies=bool(known)))
+
+
+def _about_fixes(
+    review: Review, found: Sequence[ReportedProblem], verbose: bool, medium: Medium, *, has_remedies: bool
+) -> Iterator[str | Hint]:
     yield from _other_fixes(review, found, verbose, medium)
     yield from review.fixes.untried if review.fixes else ()
     if not found and any(row.diagnosis and row.diagnosis.likely for row in review.waiting):
         why = "To see why each gang waits"
-        yield Hint(command=f"{why}, run gangproof explain-pending", python=f"{why}, call explain_pending")
+        yield Hint(
+            command=f"{why}, run gangproof explain-pending on the same input", python=f"{why}, call explain_pending"
+        )
     needs_no_fix = all(problem.is_loop or is_drawn(problem, review) for problem in found)
-    if needs_no_fix or known or not isinstance(review.subject.question, Cluster):
+    if needs_no_fix or has_remedies or not isinstance(review.subject.question, Cluster):
         return
     if review.fixes is None or review.fixes.is_quick:
         yield _SEARCH_FOR_FIXES
     elif not review.fixes.problems and any(each.questions for each in found):
-        yield "To get a fix, review manifests or a snapshot: this input cannot be patched."
+        yield "gangproof cannot patch this kind of input. To get a fix, review manifests or a snapshot."
 
 
 def _other_fixes(review: Review, found: Sequence[ReportedProblem], verbose: bool, medium: Medium) -> Iterator[str]:
@@ -185,48 +205,54 @@ def _other_fixes(review: Review, found: Sequence[ReportedProblem], verbose: bool
     yield from fix_lines(review.fixes, others, verbose=verbose, medium=medium)
 
 
-def _verdicts(review: Review, found: Sequence[ReportedProblem]) -> Iterator[Block]:
-    """The findings of lint are no verdict, so they have a table of their own, aligned with the first."""
-    rows = [
-        (check.title, Status(check.word.upper()), one_line(_remark(check.result, found))) for check in review.checks
-    ]
+def _verdicts(review: Review, found: Sequence[ReportedProblem], explained: Collection[str]) -> Iterator[Block]:
+    """Yield the table of checks, and the findings of lint. The cause of each ``explained`` gang stands above."""
+    rows = []
+    first_with_doubt: dict[Hashable, str] = {}
+    for check in review.checks:
+        remark, doubt = _remark(check.result, found), check.result.doubt
+        if doubt and doubt.code is DoubtCode.CAVEAT:
+            gang = doubt.details["gang"]
+            first = first_with_doubt.setdefault((kind_of(doubt), gang), check.title)
+            if first != check.title:
+                remark = f"as for '{first}'"
+            elif gang in explained and doubt.details["subject"] == CONTRADICTION:
+                remark = f"see {gang} above"
+        rows.append((check.title, Status(check.word.upper()), one_line(remark)))
     rows += [(result.question.title, Status("NOT CHECKED"), one_line(result.summary)) for result in review.not_checked]
     yield Only(~Medium.COMMENT, [Table((), rows)])
     yield Only(Medium.COMMENT, [Table(("check", "verdict", "remark"), rows)])
     if findings := review.subject.findings:
         rules = ", ".join(dict.fromkeys(finding.rule.value for finding in findings))
-        label = "lint".ljust(max(len(question.title) for question in Question))
-        count = f"{counted(len(findings), 'finding')}: {rules}"
-        yield Only(Medium.TERMINAL, [Table((), [(label, f"{count}; see gangproof lint")])])
-        yield Only(~Medium.TERMINAL, [f"Lint has {count}."])
+        statement = f"Lint has {counted(len(findings), 'finding')} ({rules})"
+        yield Hint(statement, command="For the details, run gangproof lint")
 
 
 def _remark(result: Result, found: Sequence[ReportedProblem]) -> str:
     if numbers := [str(i) for i, each in enumerate(found, 1) if result.question in each.questions]:
         shown = [*numbers[:9], "..."] if len(numbers) > 9 else numbers
-        return f"{plural('problem', len(numbers))} {', '.join(shown)}"
+        return f"see {plural('problem', len(numbers))} {', '.join(shown)}"
     if result.likely:
         orders = counted(result.orders_tried, "order")
         if result.is_probable:
-            return f"probably holds: {orders} tried, no proof"
-        return f"no violation in {orders}, too few to judge"
+            return f"probably holds, as it did in {orders} of events, but there is no proof"
+        return f"no violation in {orders} of events, which is too few to judge"
     if result.verdict is Verdict.HOLDS:
-        return "by design" if result.by_design else ""
+        return "also for future gangs of a fixed size" if result.by_design else ""
     return result.summary
 
 
-def _outlooks(review: Review) -> Iterator[str]:
+def _outlooks(review: Review, named: Collection[str]) -> Iterator[str]:
+    """Yield what becomes of the pending gangs, unless the problems above have ``named`` all with that outlook."""
     pending = review.diagnoses
-    groups = by_outlook(pending)
-    if len(groups) == 1:
-        yield f"{counted(len(pending), 'pending gang')} {outlook_in_words(pending[0], len(pending))}."
-    elif groups:
-        parts = (f"{len(own):,} {outlook_in_words(own[0], len(own))}" for own in groups)
-        yield f"Of {len(pending):,} pending gangs, {'; '.join(parts)}."
+    for alike in by_outlook(pending):
+        if any(diagnosis.gang not in named for diagnosis in alike):
+            names = series([diagnosis.gang for diagnosis in alike], 2)
+            yield f"{counted(len(alike), 'pending gang')} {outlook_in_words(alike[0], len(alike))} ({names})."
     starving = (each.result for each in review.checks if each.result.question is Question.NEVER_STARTS)
     may_starve = {name for each in starving if each.verdict is Verdict.VIOLATED for name in each.gangs}
     if lucky := [e.gang for e in pending if e.outlook is Outlook.WAIT and e.gang in may_starve]:
-        yield f"For {series(lucky, 3)}, that relies on the order in which the gangs are submitted."
+        yield f"Whether {series(lucky, 3)} will start depends on the order in which the gangs are submitted."
     yield from samples_in_words(review.samples)
     yield from _reported(review, pending)
 
@@ -240,11 +266,16 @@ def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
         yield f"The cluster reports for {unsure[0].gang}: {unsure[0].message}{more}"
 
 
-def _notes(review: Review, count: int) -> Iterator[str | Hint]:
+def _notes(review: Review, count: int, explained: Collection[str]) -> Iterator[str | Hint]:
     """With a ``count`` of 0, the details follow and have them all."""
-    caveats = [each for each in review.caveats if each.code not in PROBLEM_CAVEATS and each.text not in review.cautions]
+
+    def is_news(caveat: Caveat) -> bool:
+        is_said = caveat.code in PROBLEM_CAVEATS or (caveat.subject == CONTRADICTION and caveat.gang in explained)
+        return not is_said and caveat.text not in review.cautions and is_about_answer(caveat)
+
+    caveats = list(filter(is_news, review.caveats))
     notes = [f"caution: {each}" for each in review.cautions] + caveat_lines(doubts_first(caveats))
-    notes += [f"advisory for {each}" for each in review.advisories]
+    notes += [f"known risk for {each}" for each in review.advisories]
     yield from notes[:count]
     if count and notes[count:]:
-        yield _more(len(notes) - count, "caveat")
+        yield _more(len(notes) - count, "note")

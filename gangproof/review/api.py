@@ -68,14 +68,46 @@ def review_cluster(
     seed: int = 0,
     workload: StrPath | None = None,
 ) -> Reviewed:
-    """Verify a cluster, compare its scheduler with the optimum, and lint it. The page is written only with ``output``.
+    """Check whether a cluster's gangs can deadlock or wait forever, and find fixes.
 
-    Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else,
-    and makes the result false if there is a regression, as ``--fail-on-regression`` does.
-    With ``fixes``, the ``gangs`` come first, and ``skip_waiting`` leaves out other gangs that only have to wait.
-    ``draws`` tests the configuration with that many drawn workloads, by default 100 or more if it has no gangs.
-    One that breaks it is written into the directory ``workload``.
-    ``total_time_limit`` is for the whole call. By default it is 180 s, or none if you set another limit.
+    The review also checks that gangs keep their minimum and that queues keep to their quotas. It compares the scheduler
+    with the best placement, and runs `lint`. If the input has no gangs, it tries random workloads instead. If you give
+    two paths that are each a whole cluster, it compares them as before and after a change.
+
+    Args:
+        *paths: A snapshot, or files and directories of manifests.
+        nodes: The nodes, if the input is a table of jobs or has no Node objects. Give a table of nodes, or a
+            description such as ``"16:gpu=8"``.
+        columns: For a table of jobs, which of your columns holds each field, as with ``--column``.
+        output: The file for the HTML report. By default, no report is written.
+        fixes: A new or empty directory. The review searches for fixes, and writes them there as patches.
+        policy: The policy to compare with the best placement. The default is the cluster's own scheduler.
+        options: The options of that policy.
+        objectives: What makes one placement better than another, with the most important first.
+        common: The files that the clusters before and after a change share.
+        require_pair: Require two clusters, and make the result false for a regression instead of for any violation.
+        time_limit: The seconds for the solver, for the search for fixes, and for the random workloads.
+        check_time_limit: The seconds for each of the four checks.
+        total_time_limit: The seconds for the whole call. The default is 180, or no limit if you set another limit.
+        system: The scheduler to ask about, such as ``"volcano"``. By default, gangproof infers it from the input.
+        gang_seed: The seed with which the pods of an openb trace are grouped into gangs.
+        gangs: With `fixes`, the gangs to start first, even if they only have to wait.
+        skip_waiting: With `fixes`, leave out the other gangs that only have to wait.
+        draws: How many random workloads to try. The default is 100 or more for an input without gangs, and else none.
+        seed: The seed of the random workloads.
+        workload: A new or empty directory for the manifests of a random workload that violates a check.
+
+    Returns:
+        A result that is true only if the review found no violation and has an answer for every part. `checks` has the
+        four checks, and ``result["no_deadlock"]`` is one of them. `changes` has the effects of a change, `draws` the
+        test with random workloads, and `workload` the manifests of a workload that violates a check.
+
+    Example:
+        >>> result = gangproof.review_cluster(gangproof.example("stuck-gangs"))
+        >>> result["no_deadlock"].outcome.name
+        'VIOLATED'
+        >>> bool(result["quotas_honoured"])
+        True
     """
     check_system(system)
     policy, options = one_setting(policy, options)
@@ -132,7 +164,9 @@ def _wants_draws(subjects: Sequence[Subject], draws: int | None, *, has_director
     if draws or not any(subject.has_gangs for subject in subjects):
         return True
     if has_directory:
-        raise UsageError("`workload` is for a drawn workload, and the input has gangs of its own: add `draws`")
+        raise UsageError(
+            "`workload` saves a random workload, but an input with gangs gets those only if you add `draws`"
+        )
     return False
 
 
@@ -150,7 +184,9 @@ def _prepare_fixes(directory: StrPath | None, gangs: Sequence[str]) -> None:
     if gangs and directory is None:
         raise UsageError("`gangs` names the gangs to search fixes for, so it needs `fixes`")
     if directory is not None and make_directory(Path(directory)):
-        raise FileError(f"{directory} is not empty; name a new directory, so that old patches do not pass for new ones")
+        raise FileError(
+            f"{directory} is not empty. Name a new directory for the fixes, so that old and new patches do not mix"
+        )
 
 
 def _subjects(

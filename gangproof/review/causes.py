@@ -6,15 +6,15 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.samples import PoolSamples
 from gangproof.output.rows import Row, number
-from gangproof.runtime.english import counted, plural
+from gangproof.runtime.english import capitalised, counted, plural
 from reference.cluster import Reason, ReasonCode
 from reference.errors import series
 
 _OUTLOOKS: Final = {
     Outlook.STUCK: "{is} blocked by work that cannot finish",
-    Outlook.NEVER: "will not start by waiting",
+    Outlook.NEVER: "will not start, however long {it} wait{s}",
     Outlook.EXTERNAL: "must wait for a user or controller to act",
-    Outlook.UNKNOWN: "may or may not start (unknown)",
+    Outlook.UNKNOWN: "may or may not start",
     Outlook.WAIT: "can start after other work finishes",
 }
 _MAX_SAMPLED_GANGS: Final = 3
@@ -27,17 +27,19 @@ def outlook_in_words(gang: Diagnosis, count: int = 1) -> str:
     if gang.depends_on_order:
         text = "start{s} only in some orders of events"
     elif gang.risk:
-        text = "start{s} only under a condition that is often false"
+        text = "{is} at risk of failing or waiting forever"
     elif gang.provided and gang.outlook is Outlook.UNKNOWN:
-        text = "start{s} under stated conditions"
+        text = "start{s} if a condition holds"
     elif gang.likely and gang.is_probable:
-        text = f"probably {'start{s}' if gang.likely is Outlook.WAIT else 'stay{s} pending'} (no proof)"
+        text = f"probably {'start{s}' if gang.likely is Outlook.WAIT else 'stay{s} pending'}, but that is not proved"
     elif gang.is_one_by_one:
         text = "start{s} {its} pods one by one as running pods finish"
     elif gang.after_timeouts and gang.outlook in (Outlook.WAIT, Outlook.STUCK):
         text = "cannot start before a timeout passes"
     return text.format_map(
-        {"s": "s", "is": "is", "its": "its"} if count == 1 else {"s": "", "is": "are", "its": "their"}
+        {"s": "s", "is": "is", "its": "its", "it": "it"}
+        if count == 1
+        else {"s": "", "is": "are", "its": "their", "it": "they"}
     )
 
 
@@ -64,23 +66,37 @@ def samples_in_words(samples: Sequence[PoolSamples]) -> Iterator[str]:
 
     eventful = [each for each in samples if each.left_waiting or each.evicted]
     for each in eventful:
-        parts = [f"left waiting: {gangs(each.left_waiting)}" if each.left_waiting else "every gang started"]
-        if each.evicted:
-            parts.append(f"evicted: {gangs(each.evicted)}")
-        where = f" of {plural('pool', len(each.pools))} {series(each.pools, 3)}" if each.pools else ""
-        yield f"In {counted(each.runs, 'sample run')}{where}, {'; '.join(parts)}."
+        waiting = (
+            f"the scheduler left {gangs(each.left_waiting)} waiting" if each.left_waiting else "every gang started"
+        )
+        evicted = f" The scheduler evicted {gangs(each.evicted)}." if each.evicted else ""
+        where = f" of node {plural('pool', len(each.pools))} {series(each.pools, 3)}" if each.pools else ""
+        yield f"In {counted(each.runs, 'random run')}{where}, {waiting}.{evicted}"
     if samples and not eventful:
-        yield f"In {counted(min(each.runs for each in samples), 'sample run')}, the undecided gangs always started."
+        yield f"In {counted(min(each.runs for each in samples), 'random run')}, the uncertain gangs always started."
 
 
 def about(gang: str, reason: str) -> str:
-    """Join a gang and its reason."""
-    return f"{gang} {reason}" if Reason.of(reason).has_gang_subject else f"{gang}: {reason}"
+    """State a gang and its reason in whole sentences."""
+    typed = Reason.of(reason)
+    return _sentences(f"{gang} " if typed.has_gang_subject else f"{gang}: ", typed)
 
 
 def cause_sentence(reason: str) -> str:
     """State the reason of a gang that has just been named."""
-    return f"It {reason}." if Reason.of(reason).has_gang_subject else f"Cause: {reason}."
+    typed = Reason.of(reason)
+    return _sentences("It " if typed.has_gang_subject else "Cause: ", typed)
+
+
+def _sentences(opening: str, reason: Reason) -> str:
+    """Make a sentence of each clause. One that begins with a name or a setting keeps its spelling."""
+    first, *others = reason.clauses
+    sentences = [opening + first]
+    for clause in others:
+        word = clause.split(" ", 1)[0].removesuffix(":")
+        is_plain_word = word.isalpha() and word.islower() and word not in reason.details.values()
+        sentences.append(capitalised(clause) if is_plain_word else clause)
+    return " ".join(f"{sentence.removesuffix('.')}." for sentence in sentences)
 
 
 def is_same_quota(one: Reason, other: Reason) -> bool:

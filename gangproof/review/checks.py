@@ -69,7 +69,7 @@ class Check:
     @property
     def summary(self) -> str:
         """The reason for the outcome, marked if it does not depend on the workload."""
-        return ("by design: " if self.result.by_design else "") + self.result.summary
+        return self.result.summary + (" (also for future gangs of a fixed size)" if self.result.by_design else "")
 
     def repeats(self, earlier: Iterable[Check]) -> Check | None:
         """Return the earlier check whose violations have the same gangs and reasons, as after a deadlock."""

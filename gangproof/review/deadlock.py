@@ -41,8 +41,8 @@ class Deadlock:
     def sentences(self) -> list[str]:
         """Say what the gangs share, and how much each has."""
         parts = [f"{each.gang} {self.verb} {each.holds}" for each in self.members[:_NAMED]]
-        more = f"; and so on for {len(self.members) - _NAMED} more" if self.members[_NAMED:] else ""
-        return [f"{self.limit}.", f"{'; '.join(parts)}{more}."]
+        more = f" The deadlock has {counted(len(self.members) - _NAMED, 'more gang')}." if self.members[_NAMED:] else ""
+        return [f"{self.limit}. {', and '.join(parts)}.{more}"]
 
 
 def deadlock_of(violation: Violation, cluster: Cluster) -> Deadlock | None:

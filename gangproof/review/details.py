@@ -17,8 +17,8 @@ _SHORT = 80
 """A reason up to this long is repeated instead of referred to."""
 _TERMS = (
     f"The weight counts admitted gangs, each as 1 unless it has the annotation {WEIGHT}. "
-    "The gap is the distance to the bound, which no placement can beat. The best placement ignores queue order and "
-    "fair shares."
+    "The bound is a weight that no placement can beat, and the gap is the distance to it. The best placement ignores "
+    "queue order and fair shares."
 )
 
 _Line = Callable[[str, str], str]
@@ -46,7 +46,7 @@ def details(review: Review) -> Iterator[Block]:
 
 def first_lines(lines: Sequence[str]) -> Lines:
     """Return the first of these paragraphs, and the number of the others."""
-    rest = Hint(f"... and {len(lines) - LINES} more", command="--json has them all")
+    rest = Hint(f"... and {len(lines) - LINES} more", command="To list them all, add --json")
     return Lines([*lines[:LINES], rest] if len(lines) > LINES else lines)
 
 
@@ -99,4 +99,4 @@ def _notes(review: Review) -> Iterator[str]:
     elif (not placed.gap and placed.may_lose) or (placed.ray is not None and placed.falls_short):
         yield placed.gap_text
     yield from (f"caution: {caution}" for caution in review.cautions)
-    yield from (f"advisory for {advisory}" for advisory in review.advisories)
+    yield from (f"known risk for {advisory}" for advisory in review.advisories)

@@ -17,10 +17,11 @@ from gangproof.output.document import (
     Table,
 )
 from gangproof.placements.wording.placement import caveat_list
-from gangproof.review.causes import about, cause_key
+from gangproof.review.causes import about, cause_key, cause_sentence
 from gangproof.review.change import Change
 from gangproof.runtime.english import counted
-from reference.cluster import Reason
+from reference.cluster import Caveat, Reason
+from reference.cluster.features import Feature
 from reference.errors import one_line, series
 
 if TYPE_CHECKING:
@@ -49,16 +50,28 @@ def effect_list(changed: Changes, *, verbose: bool = False) -> Lines:
     for number, each in enumerate(changed.effects):
         groups.setdefault(number if verbose or each.kind != "gang" else _key(each), []).append(each)
     shown = list(groups.values())[: None if verbose else _SHOWN]
-    lines = [f"{counted(len(changed.effects), 'effect')}, {counted(len(changed.regressions), 'regression')}"]
+    lines = [_count_of_effects(changed)]
     lines += map(_effect, shown)
     blocks: list[Block] = list(map(one_line, lines))
     if rest := [each for own in list(groups.values())[len(shown) :] for each in own]:
         worse = counted(sum(each.regression for each in rest), "regression")
-        blocks.append(Hint(f"... and {counted(len(rest), 'more effect')} ({worse})", command="--verbose lists all"))
+        blocks.append(
+            Hint(f"... and {counted(len(rest), 'more effect')} ({worse})", command="To list them all, add --verbose")
+        )
     table = _effect_table(changed)
     # A comment has no gutter in which "!" and "-" could be told apart.
     in_comment = Only(Medium.COMMENT, [blocks[0], table])
     return Lines([Only(~Medium.COMMENT, blocks), in_comment, Details("Every effect", lambda: [table])])
+
+
+def _count_of_effects(changed: Changes) -> str:
+    if not changed.effects:
+        return "The review found no effect on a gang or a check."
+    regressions = f"{counted(len(changed.regressions), 'regression')} (marked !)"
+    return (
+        f"The change has {counted(len(changed.effects), 'effect')}, "
+        f"with {regressions if changed.regressions else 'no regression'}:"
+    )
 
 
 def _effect_table(changed: Changes) -> Table:
@@ -83,7 +96,7 @@ def _key(change: Change) -> Hashable:
 def _effect(alike: Sequence[Change]) -> str:
     first = alike[0]
     if first.kind in ("property", "future"):
-        name = f"'{first.name.replace('_', ' ')}'"
+        name = f"check '{first.name.replace('_', ' ')}'"
         if first.kind == "future":
             name += " with more gangs"
     else:
@@ -93,15 +106,22 @@ def _effect(alike: Sequence[Change]) -> str:
     text = f"{'!' if first.regression else '-'} {name}: {before} -> {after}"
     if not first.why:
         return text
-    return f"{text}. For example, {about(first.name, first.why)}" if alike[1:] else f"{text}: {first.why}"
+    return (
+        f"{text}. For example, {about(first.name, first.why)}" if alike[1:] else f"{text}. {cause_sentence(first.why)}"
+    )
 
 
 def _why_undecided(review: Review) -> str:
     why_unknown = review.draws.why_unknown if review.draws else ""
-    return why_unknown or "a check or the optimum is undecided"
+    return why_unknown or "a check or the search for the best placement has no answer, so an effect may be missing"
 
 
-def doubt_list(changed: Changes, caveat_limit: int | None = None) -> Lines:
+def is_about_answer(caveat: Caveat) -> bool:
+    """Return false for the note that the solver ignores fair shares. A better placement comes with its own."""
+    return caveat.subject != Feature.SHARES.value
+
+
+def doubt_list(changed: Changes, caveat_limit: int | None = None, *, verbose: bool = False) -> Lines:
     """Return what may hide other effects."""
     sides: dict[str, list[str]] = {}
     for side, review in (("before", changed.before), ("after", changed.after)):
@@ -110,4 +130,5 @@ def doubt_list(changed: Changes, caveat_limit: int | None = None) -> Lines:
             sides.setdefault(caution, []).append(side)
     lines = [f"caution, {' and '.join(own)}: {caution}" for caution, own in sides.items()]
     lines += [f"not checked: {each.summary}" for each in changed.after.not_checked[:1]]
-    return Lines([*map(one_line, lines), caveat_list(changed.after.caveats, caveat_limit)])
+    caveats = [caveat for caveat in changed.after.caveats if verbose or is_about_answer(caveat)]
+    return Lines([*map(one_line, lines), caveat_list(caveats, caveat_limit)])

@@ -14,7 +14,7 @@ from gangproof.review.actions import Action, actions
 from gangproof.review.build import Review
 from gangproof.review.difference import Change, Changes
 from gangproof.review.draws.results import TriedSetting
-from gangproof.review.fixes.report import named, without_fix
+from gangproof.review.fixes.report import file_stems, without_fix
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.instructions import Instructions
 from gangproof.review.lint.answer import FINDING
@@ -49,9 +49,9 @@ def _problems(review: Review) -> list[_NamedProblem]:
 
 
 def _named(fixes: Fixes) -> list[_NamedProblem]:
-    found = []
-    for number, own in enumerate(fixes.problems, 1):
-        every = tuple(_NamedFix(*pair) for pair in named(number, own))
+    found, stems = [], file_stems(fixes)
+    for own in fixes.problems:
+        every = tuple(_NamedFix(stems[fix.changes], fix) for fix in own.offered)
         verified, tried = len(own.fixes), len(own.fixes) + len(own.likely)
         found.append(_NamedProblem(own, every[:verified], every[verified:tried], every[tried:]))
     return found

@@ -23,7 +23,7 @@ from reference.errors import series
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
 _OUTCOMES: Final = {
     Question.NEVER_STARTS: "can be left waiting",
-    Question.BELOW_MINIMUM: "can run below the minimum",
+    Question.BELOW_MINIMUM: "can run with fewer pods than the minimum",
     Question.QUOTA: "can exceed a quota",
 }
 
@@ -99,7 +99,7 @@ def _loops(review: Review, earlier: Sequence[ReportedProblem]) -> Iterator[Repor
             known.why += [f"{loop_title(loop)}."] if loop.condition else []
             known.why.append(loop_ending(loop))
         else:
-            why = "The victims return and are evicted again, at least until other work ends."
+            why = "The evicted pods return and are evicted again, at least until other work ends."
             yield ReportedProblem(loop_title(loop), [why, loop_ending(loop)], loop.gangs, is_loop=True)
 
 
@@ -244,7 +244,7 @@ def _cause(
     for number, each in enumerate(earlier, 1):
         if each.deadlock and each.deadlock.limit and is_same_quota(reason, next(iter(each.reasons.values()))):
             return [f"{'They lack' if others else 'It lacks'} the same quota as the gangs of problem {number}."]
-    return [f"{opening}, {about(gang, reason)}." if others else cause_sentence(reason)]
+    return [f"{opening}, {about(gang, reason)}" if others else cause_sentence(reason)]
 
 
 def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[ReportedProblem]:
@@ -263,7 +263,7 @@ def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[ReportedProblem]:
 def _lost(review: Review) -> Iterator[ReportedProblem]:
     if texts := {each.gang: each.text for each in review.caveats if each.code is CaveatCode.LOST_WORK}:
         opening = "For example, " if len(texts) > 1 else "Cause: "
-        title = f"{listed(texts, 'runs', 'run')} now, but can lose pods for good"
+        title = f"{listed(texts, 'runs', 'run')} now, but can lose pods that nothing creates again"
         yield ReportedProblem(title, [f"{opening}{next(iter(texts.values()))}."], tuple(texts))
 
 
@@ -278,7 +278,7 @@ def _in_future(review: Review) -> Iterator[ReportedProblem]:
     for each in review.lasting:
         if each.violations:
             yield ReportedProblem(
-                f"'{each.question.title}' holds only for the present gangs", [f"It does not last: {each.summary}."]
+                f"The check '{each.question.title}' holds only for the present gangs", [f"{capitalised(each.summary)}."]
             )
 
 

@@ -72,9 +72,9 @@ class Subject:
     def why_no_draws(self) -> str:
         """Why no workload can be drawn for it, or an empty string."""
         if self.system not in _WITH_DRAWS or not isinstance(self.question, Cluster):
-            return "workloads are drawn only for YuniKorn, Volcano, Kueue and kube-scheduler"
+            return "random workloads exist only for YuniKorn, Volcano, Kueue and kube-scheduler"
         if not self.question.system:
-            return "the input has no scheduler's configuration, and no system is named"
+            return "the input does not show which scheduler runs. Add its configuration, or name it with --system"
         return ""
 
     @property

@@ -38,7 +38,7 @@ def verdict_rows(review: Review) -> Iterator[VerdictRow]:
     """Yield the rows for the checks, the scheduler, the optimum and lint."""
     for number, check in enumerate(review.checks, 1):
         caveats = len({each.text for each in check.result.caveats})
-        more = check.summary + (f" ({counted(caveats, 'caveat')})" if caveats else "")
+        more = check.summary + (f" ({counted(caveats, 'note')})" if caveats else "")
         tone = Outcome.HOLDS if check.has_passed else check.outcome
         yield VerdictRow(check.title, check.word.upper(), more, tone, f"check-{number}")
     for each in review.not_checked:
@@ -72,7 +72,7 @@ def _placement_rows(placed: Placed) -> Iterator[VerdictRow]:
     if proviso := placed.proviso:
         text += f", {proviso}"
     if placed.loss_clause:
-        text = f"{placed.loss_clause}; in the objective, {text}"
+        text = f"{placed.loss_clause}; by the objective, {text}"
     if on_hold:
         text += f"; not counted: {counted(on_hold, 'gang')} on hold"
     more = detail("its placement failed validation" if placed.refusals else text, placed.weight, placed.launched)
@@ -108,14 +108,14 @@ def _launches(launched: Mapping[str, int]) -> str:
 
 def lasting_summary(review: Review) -> str:
     """Say which of the verdicts that hold still do when more gangs of the same shapes arrive."""
-    parts = [f"'{each.question.title}' does not last: {each.summary}" for each in review.lasting if each.violations]
+    parts = [f"'{each.question.title}' is violated ({each.summary})" for each in review.lasting if each.violations]
     for verdict, verbs in (
         (Verdict.HOLDS, ("still holds", "still hold")),
         (Verdict.UNKNOWN, ("is unknown", "are unknown")),
     ):
         if titles := [f"'{each.question.title}'" for each in review.lasting if each.verdict is verdict]:
             parts.append(f"{series(titles)} {verbs[len(titles) > 1]}")
-    return f"With any number of such gangs, {'; '.join(parts)}." if parts else ""
+    return f"If any number of gangs like the present ones arrive, {', and '.join(parts)}." if parts else ""
 
 
 def system_name(review: Review) -> str:
@@ -129,31 +129,32 @@ def cluster_in_words(review: Review) -> str:
 
 
 def problem_count(review: Review, problems: int) -> str:
-    """Say how many problems there are. Finding none means little if a gang or a check has no answer."""
-    text = counted(problems, "problem") if problems else "no problem found"
+    """Say what the review has found, without a full stop. No problem means little if a gang or a check is undecided."""
+    found = [f"found {counted(problems, 'problem')}"] if problems else []
     if review.loops:
-        text += f" ({loops_clause(review.loops)})"
+        found = [f"found {counted(problems, 'problem')} ({loops_clause(review.loops)})"]
     if undecided := sum(each.outlook is Outlook.UNKNOWN and not each.depends_on_order for each in review.diagnoses):
-        text = f"{text}, " if problems else ""
-        text += f"{counted(undecided, 'gang')} undecided"
+        found.append(f"cannot tell whether {counted(undecided, 'gang')} will start")
     elif not problems and (waiting := open_questions(review, ())):
-        text = f"{counted(sum(len(each.gangs) for each in waiting), 'gang')} not sure to start"
+        found.append(f"found {counted(sum(len(each.gangs) for each in waiting), 'gang')} that may not start")
     elif not problems and (faults := sum(finding.rule is Rule.OBJECT for finding in review.subject.findings)):
-        text = counted(faults, "lint finding")  # the checks take such objects as the scheduler sees them
+        found.append(f"found {counted(faults, 'lint finding')}")  # the checks take such objects as the scheduler does
+    found = found or ["found no problem"]
     unknown = sum(check.word == Outcome.UNKNOWN.value for check in review.checks) + len(review.not_checked)
-    unknown += review.may_miss_loops
-    return f"{text}, {counted(unknown, 'check')} unanswered" if unknown else text
+    if unknown := unknown + review.may_miss_loops:
+        found.append(f"has no answer for {counted(unknown, 'check')}")
+    return f"The review {', and '.join(found)}"
 
 
 def headline(review: Review, problems: int) -> str:
-    """Name the cluster, and say how many problems it has."""
+    """Say how many problems there are, and name the cluster."""
     cluster = review.placed.cluster
-    size = f"{counted(len(cluster.nodes), 'node')}, " if review.subject.system is not System.RAY else ""
+    size = f"{counted(len(cluster.nodes), 'node')} and " if review.subject.system is not System.RAY else ""
     on_hold = len(cluster.on_hold())
     gangs = counted(len(cluster.applications) + on_hold, "waiting gang")
     if on_hold:
         gangs += f" ({on_hold:,} on hold)"
-    return f"{system_name(review)}, {size}{gangs}: {problem_count(review, problems)}"
+    return f"{problem_count(review, problems)}. This {system_name(review)} cluster has {size}{gangs}."
 
 
 def placement_summary(review: Review) -> str:
@@ -167,7 +168,7 @@ def placement_summary(review: Review) -> str:
 def _admission_summary(review: Review) -> str:
     placed, best = review.placed, review.placed.shown_solution
     if placed.refusals:
-        return "A placement failed validation."
+        return "A placement failed validation, so the scheduler is not compared with the optimum."
     if not placed.cluster.applications:
         return "The scheduler has nothing to place."
     who = "The scheduler" if review.is_own else placed.policy
@@ -175,22 +176,24 @@ def _admission_summary(review: Review) -> str:
         return launch_summary(placed.ray, who)
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
     if placed.cluster.on_hold():
-        text += " not on hold"
+        text += " that are not on hold"
     if any(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placed.greedy.evictions):
         text += " after placeholder timeouts"
-    verdict = "the best possible"
+    elif not placed.proviso:
+        text += " now"
+    verdict = "which is the best possible"
     if placed.result and placed.result.losses and placed.result.losses.may_have_loss:
-        verdict = "which has no gap in the objective"
+        verdict = "which is optimal by the chosen objective"
     elif placed.result and placed.result.stranding:
-        verdict += " without moves"
+        verdict += " without moving running pods"
     if not (placed.falls_short or placed.gap) and placed.proviso:
         return f"{text}, {verdict}, {placed.proviso}."
     if not placed.falls_short:
         return text + (". No better placement was found, but one may exist." if placed.gap else f", {verdict}.")
-    better = f"{text}. {'The best' if placed.proven else 'A better'} placement admits {len(best.placement.admitted):,}"
+    better = f"{'The best' if placed.proven else 'A better'} placement admits {len(best.placement.admitted):,}"
     if len(best.placement.admitted) <= len(placed.greedy.admitted):
         better += _advantage(placed)
-    return f"{better}, but ignores queue order and fair shares."
+    return f"{text}. {better}, but it ignores queue order and fair shares."
 
 
 def _admitted_without_room(review: Review) -> str:
@@ -200,7 +203,7 @@ def _admitted_without_room(review: Review) -> str:
     names = [gang.gang for gang in review.diagnoses if gang.is_one_by_one and gang.gang in running]
     if not names:
         return ""
-    return f"That leaves out {series(names, 3)}, which Kueue admits: only some of the pods find a node."
+    return f"That leaves out {series(names, 3)}, which Kueue admits although only some of the pods find a node."
 
 
 def _advantage(placed: Placed) -> str:
@@ -208,4 +211,8 @@ def _advantage(placed: Placed) -> str:
     if not placed.gap:
         return " on fewer nodes"
     phase = _open_phase(placed) or "weight"
-    return f" and serves gangs of {phase} better" if phase.startswith("priority ") else f" and does better in {phase}"
+    return (
+        f" and does better for the gangs of {phase}"
+        if phase.startswith("priority ")
+        else f" and does better in {phase}"
+    )

@@ -62,16 +62,21 @@ class Reason(str):
 
     code: ReasonCode
     details: Mapping[str, int | str]
-    first_clause: str
-    """The start of the text, for an answer that is short of room. It is the whole text, unless `clauses` made that."""
+    clauses: tuple[str, ...]
+    """The parts of the text, which an answer may show as sentences. There is only one, unless `clauses` made it."""
     has_gang_subject: bool = False
     """Whether the text follows the name of its gang, as ``holds 2 of 4 pods`` does."""
 
     def __new__(cls, text: str, code: ReasonCode = ReasonCode.OTHER, /, **details: int | str) -> Reason:
         reason = super().__new__(cls, one_line(text))
         reason.code, reason.details = code, details
-        reason.first_clause = text.first_clause if isinstance(text, Reason) else str(reason)
+        reason.clauses = text.clauses if isinstance(text, Reason) else (str(reason),)
         return reason
+
+    @property
+    def first_clause(self) -> str:
+        """The start of the text, for an answer that is short of room."""
+        return self.clauses[0]
 
     @classmethod
     def of(cls, text: str) -> Reason:
@@ -88,14 +93,15 @@ class Reason(str):
 def clauses(first: str, *others: str) -> Reason:
     """Join the parts of a reason with semicolons. Each part may itself have several clauses."""
     text = Reason("; ".join((first, *others)))
-    text.first_clause = Reason.of(first).first_clause
+    text.clauses = tuple(clause for part in (first, *others) for clause in Reason.of(part).clauses)
     return text
 
 
 def prefixed(opening: str, cause: str) -> Reason:
     """Return the text of ``cause`` after ``opening``, which becomes a part of its first clause."""
     text = Reason(opening + cause)
-    text.first_clause = one_line(opening) + Reason.of(cause).first_clause
+    first, *others = Reason.of(cause).clauses
+    text.clauses = (one_line(opening) + first, *others)
     return text
 
 

@@ -38,7 +38,9 @@ def _of_scheduler(text: str) -> Consequence:
 _CLAIMS: Final = Consequence("the claimed devices are assumed to be available on every node")
 _VOLUMES: Final = Consequence("the volume is assumed to be available and to attach to any node that the pod may use")
 _ORDER: Final = Consequence("all pods are assumed to be created at once", Effect.NONE)
-_STAGED: Final = Consequence("placements have all pods at once", Effect.BLOCKS_WITHOUT_CONTROLLER, is_in_forecasts=True)
+_STAGED: Final = Consequence(
+    "a placement assumes that all pods exist at once", Effect.BLOCKS_WITHOUT_CONTROLLER, is_in_forecasts=True
+)
 _ELASTIC: Final = Consequence("the job keeps its replicas", Effect.BLOCKS_WITHOUT_CONTROLLER)
 _SCORES: Final = Consequence("it does not steer placement", Effect.NONE)
 # MultiKueue sends a job to another cluster.

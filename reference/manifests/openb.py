@@ -79,7 +79,7 @@ def choose(tables: list[OpenbTable], preferred: str, diagnostics: Diagnostics) -
         matching = [t for t in candidates if preferred in t.file.rpartition("/")[2]]
         if len(matching) == 1:
             others = ", ".join(sorted(t.file.rpartition("/")[2] for t in candidates if t is not matching[0]))
-            diagnostics.add_general(f"using this list and skipping {others}", matching[0].file)
+            diagnostics.add_general(f"gangproof uses this list, and skips {others}", matching[0].file)
             candidates = matching
     if len(candidates) > 1:
         kind = "node list" if candidates[0].is_nodes else "pod list"

@@ -52,7 +52,7 @@ def _note_other_scheduler(
     groups = other.waiting(builder.collection) if other and not waiting else 0
     if not waiting and not groups and (other is None or not pods):
         return
-    text = f"this answer is about {chosen.system.value}: the bound pods of {name} count as load"
+    text = f"this answer is about the scheduler {chosen.system.value}. The bound pods of {name} only take up room"
     subject = "other schedulers"
     if waiting or groups:
         subject = CaveatCode.WAITING_UNDER_OTHER_SCHEDULER.value

@@ -158,7 +158,7 @@ class Outlooks:
         # If the only doubt is an admission policy, we can name the condition under which it starts.
         if only_placeholders or start_status(self._support_without_policies, name).is_open:
             answer = OutlookAnswer(
-                Outlook.UNKNOWN, "Unknown. It starts now in our model, but the real cluster may differ."
+                Outlook.UNKNOWN, "Unknown. It starts now in gangproof's model, but the real cluster may differ."
             )
         else:
             provided = admission_conditions(self._support.blocking(name, at_once=True))

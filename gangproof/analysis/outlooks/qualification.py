@@ -57,7 +57,7 @@ class Qualification:
             if hold is not None and not self._may_outlast(name, hold):
                 return OutlookAnswer(Outlook.EXTERNAL, advice.next_step(hold))
             if (answer.likely and not answer.provided) or self._unconditional_doubts.against(name):
-                return OutlookAnswer.in_doubt("In the model it starts after other work finishes", doubt)
+                return OutlookAnswer.in_doubt("In gangproof's model it starts after other work finishes", doubt)
             answer = self._conditional_start(name, answer)
         elif answer.provided and self._doubts.unsure != self._unconditional_doubts.unsure:
             assumed_by_proof = (*self._no_leaks, *self._all_admitted)
@@ -82,7 +82,7 @@ class Qualification:
             return OutlookAnswer(Outlook.UNKNOWN, f"Only with more nodes. {capitalised(awaited)}.")
         support = self._separate_jobs.narrowed(self._support, name, self._witness(name, claimed))
         doubt = support.against_refusal(name, cause, is_hopeless=is_hopeless)
-        return OutlookAnswer.in_doubt("In the model it stays pending", doubt) if doubt else None
+        return OutlookAnswer.in_doubt("In gangproof's model it stays pending", doubt) if doubt else None
 
     def _with_own_timeout(self, name: str, answer: OutlookAnswer) -> OutlookAnswer:
         """Add how the gang's own timeout ends its wait."""

@@ -68,7 +68,7 @@ def stand_in_caveats(cluster: Cluster, policy: str) -> tuple[Caveat, ...]:
     return (
         Caveat(
             "scheduler",
-            f"there is no reference scheduler of {cluster.system}: {policy} stands in for it",
+            f"gangproof has no model of {cluster.system}, so its model of {policy} stands in for it",
             # KAI has rules of its own, which may explain any refusal that it reports.
             effects=Effect.ASSUMES | Effect.HIDES_USAGE if cluster.system == "kai" else Effect.ASSUMES,
         ),

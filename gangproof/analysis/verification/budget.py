@@ -169,7 +169,7 @@ class Budget:
         reason = f"the time limit of {self._seconds:g} s was reached"
         if shared.total:
             if shared.at < self._deadline:
-                reason = f"the total time limit of {shared.total.seconds:g} s left too little time"
+                reason = f"the total time limit of {shared.total.seconds:g} s left too little time for this search"
             shared.total.timeout = reason
         raise Exhausted(Diagnostic(StopReason.TIME_LIMIT, reason))
 

@@ -9,6 +9,8 @@ from gangproof.analysis.verification.results import Violation
 from reference.cluster import Application, Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod, TaskGroup
 from reference.cluster.controller import Needs
 from reference.cluster.edits import is_expected_to_finish, is_long_running, without_foreign
+from reference.cluster.reasons import clauses
+from reference.cluster.reasons import prefixed as with_opening
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, state
 from reference.dynamics.events import Step, arriving, binding, finishing, listed
@@ -207,4 +209,5 @@ def _has_executor(pods: Iterable[RunningPod]) -> bool:
 def prefixed(text: str, reason: str, **details: int) -> Reason:
     """Return the reason after a ``text`` that says what the gang holds or runs. Keep its code and figures."""
     typed = Reason.of(reason)
-    return Reason(f"{text}; {typed}", typed.code, **{**typed.details, **details}).with_gang_subject()
+    cause = with_opening("it ", typed) if typed.has_gang_subject else typed
+    return Reason(clauses(text, cause), typed.code, **{**typed.details, **details}).with_gang_subject()

@@ -98,7 +98,9 @@ def _held_parts(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator
     short = [name for name, hold in holds.items() if _lacks_pods(gangs[name], hold)]
     spaces = Counter(gangs[name].definition.namespace for name in short if gangs[name].status.minimum > 1)
     if names := [name for name in short if spaces[gangs[name].definition.namespace] > 1]:
-        text = f"{listed(names)} each have only some of their pods; a rollout or a ResourceQuota may keep it that way"
+        text = (
+            f"{listed(names)} each have only some of their pods, and a rollout or a ResourceQuota may keep it that way"
+        )
         yield Diagnostic(DoubtCode.ON_HOLD, text)
 
 
@@ -124,7 +126,7 @@ def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[Diagnostic
             names = [each.subjects[0] for each in rest.optional if each.subjects[0] in drivers] if rest else []
             if names[1:]:
                 text = f"{listed(names)} are Spark drivers whose executors are not in the input"
-                text += "; executors as large as the drivers can find no room"
+                text += ", and executors as large as the drivers can find no room"
                 yield Diagnostic(DoubtCode.MISSING_EXECUTORS, text)
     except Exhausted as error:
         yield error.why

@@ -33,7 +33,7 @@ def verify(
     """
     system = system or cluster.system or "yunikorn"
     if not profile_of(system).rules:
-        text = f"verification does not cover {system}"
+        text = f"gangproof cannot verify {system}"
         return Verification(system, "", tuple(Result(each, Verdict.NOT_CHECKED, text) for each in questions))
     refuse_too_many_pods(cluster)
     policy = DEFAULT_POLICIES[system]

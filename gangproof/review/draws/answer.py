@@ -6,6 +6,7 @@ from typing import Final
 
 from gangproof.output.document import (
     Block,
+    Bullets,
     Code,
     Details,
     Headline,
@@ -17,7 +18,6 @@ from gangproof.output.document import (
 from gangproof.output.text import to_text
 from gangproof.review.draws.results import (
     Breaking,
-    BreakingGang,
     Draws,
     DrawsOutcome,
     SettingSearch,
@@ -31,7 +31,8 @@ from reference.errors import one_line, series
 _LISTED: Final = 2
 """The most reasons, queues or refuted settings that the short answer lists."""
 _NOT_DRAWN: Final = (
-    "Not drawn: several roles, elastic gangs, required topologies, other node selectors, and endless arrivals."
+    "The test does not cover gangs with several roles, elastic gangs, required topologies, other node selectors, "
+    "or gangs that keep arriving."
 )
 
 
@@ -40,19 +41,28 @@ def draws_headline(draws: Draws) -> Headline:
     if draws.breaking:
         return Headline(one_line(_violated(draws.breaking)))
     if draws.outcome is DrawsOutcome.PASSED:
-        tried = counted(draws.tried, "drawn workload")
+        tried = counted(draws.tried, "random workload")
         gaps = f", but none had a gang in {series(draws.unreached, _LISTED)}" if draws.unreached else ""
-        return Headline(one_line(f"PASSED: no violation in {tried}{gaps}. That is a test, and no proof."))
-    return Headline(one_line(f"UNKNOWN: a workload may or may not break this configuration: {draws.why_unknown}."))
+        return Headline(
+            one_line(f"PASSED: gangproof found no violation in {tried}{gaps}. That is a test, not a proof.")
+        )
+    return Headline(
+        one_line(
+            f"UNKNOWN: gangproof cannot tell whether a workload can break this configuration, "
+            f"because {draws.why_unknown}."
+        )
+    )
 
 
 def _violated(breaking: Breaking) -> str:
     flaw = breaking.summary
     if breaking.timeout_seconds is not None:
         flaw += f" (the {breaking.timeout_name}, {_duration(breaking.timeout_seconds)})"
-    gangs = [_in_words(gang) for gang in breaking.gangs]
-    takes = f"{len(gangs)} gangs that each start alone" if len(gangs) > 1 else "one gang"
-    return f"VIOLATED: {flaw}. It takes {takes}: {series(gangs)}."
+    count = len(breaking.gangs)
+    example = (
+        f"these {count} gangs show it, although each starts when it is alone" if count > 1 else "this gang shows it"
+    )
+    return f"VIOLATED: under this configuration, {flaw}. gangproof tried random workloads, and {example}."
 
 
 def _duration(seconds: int) -> str:
@@ -62,15 +72,15 @@ def _duration(seconds: int) -> str:
     return f"{counted(minutes, 'minute')} {counted(rest, 'second')}"
 
 
-def _in_words(gang: BreakingGang) -> str:
-    pods = f"{counted(gang.pods, 'pod')} of {gang.pod} in {gang.place}"
-    return f"a service with {pods}" if gang.is_service else pods
-
-
 def workload_blocks(breaking: Breaking) -> Iterator[Block]:
     """Yield the gangs of the workload, and its manifests where they can be folded away."""
     has_classes = any(gang.priority_class for gang in breaking.gangs)
-    head = ("service or gang" if any(gang.is_service for gang in breaking.gangs) else "gang", "in", "pods", "of")
+    head = (
+        "service or gang" if any(gang.is_service for gang in breaking.gangs) else "gang",
+        "submitted to",
+        "pods",
+        "each pod",
+    )
     rows = [(gang.name, gang.place, gang.pods, gang.pod, gang.priority_class or "none") for gang in breaking.gangs]
     yield Table((*head, "priority"), rows) if has_classes else Table(head, [row[:-1] for row in rows])
     as_users = [gang for gang in breaking.gangs if gang.submit_with]
@@ -85,15 +95,18 @@ def setting_blocks(search: SettingSearch, *, verbose: bool = False) -> Iterator[
         yield setting_sentence(search.found)
         yield from search.found.instructions.blocks()
     elif search.timed_out:
-        yield Hint("The time ran out before a setting that removes it was found", command="--time-limit gives it more")
+        yield Hint(
+            "The time ran out before a setting that removes the flaw was found",
+            command="To search longer, raise --time-limit",
+        )
     elif search.gave_up:
-        yield "The search gave up at its limit of trials, so a setting that removes it may exist."
+        yield "The search gave up before it had tried every setting, so one that removes the flaw may exist."
     elif unsafe:
-        yield "No setting that was tried removes it safely."
+        yield "None of the settings that gangproof tried removes the flaw safely."
     elif search.refuted:
-        yield "No setting that was tried was shown to remove it."
+        yield "None of the settings that gangproof tried was shown to remove the flaw."
     else:
-        yield "None of the usual settings applies to it."
+        yield "None of the usual settings applies to this flaw."
     if not search.found:
         yield from search.untried
     refuted = [*unsafe, *(tried for tried in search.refuted if not tried.stopped)]
@@ -101,7 +114,7 @@ def setting_blocks(search: SettingSearch, *, verbose: bool = False) -> Iterator[
     yield Lines(list(map(_refutation, shown)))
     if search.workaround:
         yield Labelled("What to do instead", search.workaround)
-    if not (search.found or search.timed_out):
+    if verbose and not (search.found or search.timed_out):
         yield Hint(command="To search for changes of the jobs, review their manifests with --fixes DIR")
 
 
@@ -110,21 +123,21 @@ def setting_sentence(setting: TriedSetting) -> Block:
 
     Draws are a test, so the best label is "probably". An undecided workload is no evidence, and may have the flaw.
     """
-    decided = counted(setting.tried - setting.undecided, "workload")
+    decided = counted(setting.tried - setting.undecided, "new random workload")
     if setting.remaining:
-        result = f"That flaw is then in none of {decided}, but {setting.remaining}."
+        result = f"With this setting, the flaw is in none of {decided}, but {setting.remaining}."
     else:
-        result = f"New draws then show no violation in {decided}."
-    sentences = [f"{_changes(setting)}.", result]
+        result = f"With this setting, there is no violation in {decided}."
     if setting.undecided:
-        sentences.append(f"Whether it remains is undecided in {setting.undecided:,} more.")
+        result += f" For {setting.undecided:,} more, gangproof cannot tell whether the flaw remains."
+    effects = [result]
     if setting.waits:
-        sentences.append(f"{_played_work(setting.waits)} that started without it still starts.")
-        sentences.append(f"Price: {'; '.join([_change_of_wait(setting.waits), *setting.prices])}.")
-    sentences += [f"Caution: {caution}" for caution in setting.cautions]
+        effects.append(f"{_played_work(setting.waits)} that started without the setting still starts.")
+        effects.append(f"Price: {', and '.join([_change_of_wait(setting.waits), *setting.prices])}.")
+    effects += [f"Caution: {caution}" for caution in setting.cautions]
     is_probable = setting.is_sure and not setting.undecided
-    label = "This setting probably removes it" if is_probable else "This setting may remove it"
-    return Labelled(label, one_line(" ".join(sentences)))
+    label = "This setting probably removes the flaw" if is_probable else "This setting may remove the flaw"
+    return Lines([Labelled(label, one_line(f"{_changes(setting)}.")), Bullets(list(map(one_line, effects)))])
 
 
 def _played_work(waits: Waits) -> str:
@@ -134,7 +147,7 @@ def _played_work(waits: Waits) -> str:
 
 
 def _change_of_wait(waits: Waits) -> str:
-    condition = f"with jobs of {_duration(waits.job_seconds)}"
+    condition = f"if each job runs for {_duration(waits.job_seconds)}"
     if waits.after == waits.before:
         return f"{condition}, the mean wait stays at {_duration(waits.before)}"
     verb = "rises" if waits.after > waits.before else "falls"
@@ -155,7 +168,7 @@ def _refutation(setting: TriedSetting) -> Block:
     if setting.stopped:
         result = f"work that started before no longer starts, such as {setting.stopped[0]}"
     else:
-        undecided = f"{setting.undecided:,} of {counted(setting.tried, 'workload')} are undecided"
+        undecided = f"gangproof has no answer for {setting.undecided:,} of {counted(setting.tried, 'random workload')}"
         result = setting.remaining or undecided
     changes = list(setting.changes[:_LISTED])
     if more := len(setting.changes[_LISTED:]):
@@ -167,7 +180,7 @@ def _refusal_blocks(draws: Draws) -> Iterator[Block]:
     if not draws.refused_requests:
         return
     resources = " or ".join(sorted({name for names in draws.refused_requests.values() for name in names}))
-    text = f"there is no quota for a pod that requests {resources}. The drawn pods leave that request out."
+    text = f"there is no quota for a pod that requests {resources}. The random workloads leave that request out."
     yield Labelled(one_line(f"No ordinary pod starts in {series(draws.refused_requests, _LISTED)}"), text)
     if setting := draws.admitting_setting:
         yield setting_sentence(setting)
@@ -180,14 +193,18 @@ def coverage_blocks(draws: Draws, cluster: str, *, verbose: bool = False) -> Ite
     lines: list[Block] = []
     if draws.tried and (verbose or not draws.breaking):
         lines += [
-            Labelled(f"Drawn for {cluster}", one_line(f"{draws.kind}. Each gang starts when it is alone.")),
+            one_line(
+                f"The test ran {cluster}. The random workloads had {draws.kind}. Each gang starts when it is alone."
+            ),
             _NOT_DRAWN,
         ]
         for undecided in draws.undecided[: None if verbose else _LISTED]:
-            text = f"{undecided.workloads:,} of them, as when {undecided.reason}."
-            lines.append(Labelled("Undecided", one_line(text)))
+            workloads = counted(undecided.workloads, "workload")
+            lines.append(one_line(f"gangproof has no answer for {workloads}. For example, {undecided.reason}."))
         if others := sum(undecided.workloads for undecided in draws.undecided[_LISTED:] if not verbose):
-            lines.append(Hint(f"{others:,} more are undecided for other reasons", command="--verbose lists them"))
+            lines.append(
+                Hint(f"It has no answer for {others:,} more, for other reasons", command="To list them, add --verbose")
+            )
     for place, why in list(draws.unreached.items())[: None if verbose else _LISTED]:
-        lines.append(Labelled(one_line(f"No gang in {place}"), one_line(f"{why}.")))
+        lines.append(Labelled(one_line(f"The test had no gang in {place}"), one_line(f"{why}.")))
     yield Lines(lines)

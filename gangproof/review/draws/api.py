@@ -45,12 +45,12 @@ def with_draws(review: Review, count: int | None, seed: int, seconds: float) -> 
 
     No check of it holds: at best, it has passed.
     """
-    why_none = "no workload was drawn" if count == 0 else review.subject.why_no_draws
+    why_none = "no random workload was tried" if count == 0 else review.subject.why_no_draws
     if why_none:
         return _untested(review, why_none)
     files = Source.read(review.subject.inputs, review.subject.system)
     if not files.has_settings:
-        return _untested(review, "workloads are drawn only for manifests and snapshots")
+        return _untested(review, "random workloads need manifests or a snapshot")
     with time_limited(seconds):
         try:
             return _Test(files, count, seed).added_to(review)
@@ -68,7 +68,7 @@ def _instead_of_holding(check: Check, summary: str, *, has_passed: bool = False)
     if check.result.verdict is not Verdict.HOLDS:
         return check
     if any(not gang.is_running_service for gang in check.cluster.gangs().values()):
-        summary = f"holds for the gangs of the input; {summary}"
+        summary = f"holds for the gangs of the input, and {summary}"
     result = Result.unknown(
         check.result.question, Diagnostic(DoubtCode.NOT_PROVED, summary), caveats=check.result.caveats
     )
@@ -117,11 +117,11 @@ class _Test:
             result = Result(question, Verdict.VIOLATED, f"by another workload: {gangs}")
             return replace(own, result=result, is_drawn=True)
         if smallest:
-            return _instead_of_holding(own, f"the draws stopped after {counted(len(tally.tried), 'workload')}")
-        tried = counted(len(tally.tried), "drawn workload")
+            return _instead_of_holding(own, f"the test stopped after {counted(len(tally.tried), 'workload')}")
+        tried = counted(len(tally.tried), "random workload")
         summary = f"no violation in {tried}" if tally.tried else _NOT_TESTED
         if tally.unknown[question]:
-            summary += f", {len(tally.unknown[question]):,} of them undecided"
+            summary += f", but no answer for {len(tally.unknown[question]):,} of them"
         # Where other checks leave the test inconclusive, one that was always decided has still passed.
         has_passed = tally.is_complete and not (tally.unknown[question] or self._drawer.refused_requests)
         return _instead_of_holding(own, summary, has_passed=has_passed)
@@ -135,7 +135,7 @@ class _Test:
             outcome=outcome,
             seed=self._seed,
             tried=len(tally.tried),
-            kind="; ".join(self._kind(tally.tried)) if tally.tried else "",
+            kind=", ".join(self._kind(tally.tried)) if tally.tried else "",
             undecided=tuple(Undecided(workloads=len(reasons), reason=reasons[0]) for reasons in commonest_first),
             unreached=self._drawer.unreached | self._unreached_nodes(),
             refused_requests={
@@ -151,21 +151,21 @@ class _Test:
         if not (reached and others):
             return {}
         place = f"node {others[0]}" if len(others) == 1 else f"{len(others):,} nodes such as {others[0]}"
-        return {place: "no queue has a quota or a flavor with which a drawn gang starts there"}
+        return {place: "no queue has a quota or a flavor with which a gang can start there"}
 
     def _why_unknown(self, tally: Tally) -> str:
         if tally.timed_out:
             return f"{_OUT_OF_TIME} after {len(tally.tried):,} of {counted(self._count, 'workload')}"
         if not tally.tried:
-            return "no drawn gang starts even when it is alone"
+            return "none of the gangs that it tried can start, even alone"
         if refusing := self._drawer.refused_requests:
             return f"no ordinary pod starts in {series(refusing, 3)}"
         if tally.undecided:
-            return f"{len(tally.undecided):,} of {counted(len(tally.tried), 'drawn workload')} were undecided"
+            return f"it has no answer for {len(tally.undecided):,} of {counted(len(tally.tried), 'random workload')}"
         places = series(dict.fromkeys(pool.allowance.title for pool in tally.untested), 3)
         if self._count < self._drawer.basic_count:
-            return f"it takes {self._drawer.basic_count:,} draws to test {places} too"
-        return f"no two gangs could be drawn for one kind of pod in {places}"
+            return f"{places} got no test. That takes --draws {self._drawer.basic_count}"
+        return f"it could not make two competing gangs for one kind of pod in {places}"
 
     def _kind(self, workloads: list[Workload]) -> Iterator[str]:
         """Describe what was in fact tried."""
@@ -184,7 +184,7 @@ class _Test:
             yield "some beside a service that borrows"
         examples = {replace(gang, priority_class="", is_service=False) for gang in gangs} & set(self._drawer.examples)
         if examples:
-            yield f"{counted(len(examples), 'shape')} from the largest roles of the input's gangs"
+            yield f"{counted(len(examples), 'shape')} copied from the largest roles of the input's gangs"
 
     def _breaking(self, flaw: Flaw, workload: Workload) -> Breaking:
         judgement = self._judge.judgement(workload)

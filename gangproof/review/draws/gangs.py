@@ -64,4 +64,4 @@ type Workload = tuple[DrawnGang, ...]
 
 def gang_name(position: int) -> str:
     """Return the name of the gang at this index of a workload."""
-    return f"drawn-{position + 1}"
+    return f"sample-{position + 1}"

@@ -87,7 +87,7 @@ def allowances(judge: Judge) -> tuple[list[Allowance], dict[str, str]]:
         found.setdefault((queue.name, tenant.namespace if has_own_rules else "", tenant.user), allowance)
     if judge.system is System.YUNIKORN:
         for leaf in judge.source.cluster.queues.leaves():
-            closed.setdefault(f"queue {leaf.name}", "the placement rules sent no drawn gang there")
+            closed.setdefault(f"queue {leaf.name}", "the placement rules sent no gang there")
     reached = {allowance.title for allowance in found.values()}
     return list(found.values()), {title: why for title, why in closed.items() if title not in reached}
 

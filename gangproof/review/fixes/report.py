@@ -1,12 +1,13 @@
 """Fixes as text and files."""
 
 import re
+import string
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 from gangproof.analysis.conditions import provided_that
-from gangproof.analysis.verification import Result, Verdict
+from gangproof.analysis.verification import Verdict
 from gangproof.output.document import Medium
 from gangproof.output.text import paragraph, to_text
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
@@ -20,49 +21,54 @@ from reference.errors import one_line, series
 _SHOWN: Final = 5
 _MAX_FIXES: Final = 3
 _HOW_TO_APPLY: Final = (
-    "Each fix is checked alone. Apply one, in the order of its steps, then review again. Paste each block as a whole. "
-    "The block of a fix stops at a failed step or Ctrl-C, and undoes nothing: go on from the step that it printed last."
+    "The fixes below are alternatives, with the best first. Apply only one, and then review the cluster again. "
+    "Paste each block of commands as a whole. A block stops at a failed step or Ctrl-C, and undoes nothing. "
+    "To continue, go on from the step that it printed last."
 )
 _OBJECT: Final = re.compile(r"\b[A-Z]\w+ [\w.-]+/[\w.-]+|\b(?:queue|node|ClusterQueue) [\w.-]+")
 
 
 def describe(fix: Fix, *, verbose: bool = True) -> str:
-    """Return the harm that a fix does, the change, its effects, and whether it lasts. Cautions need ``verbose``."""
-    basis = (
-        f"Not proved, but seen in {counted(fix.orders_tried, 'order')} of events" if fix.orders_tried else "Verified"
-    )
-    if fix.provided:
-        basis += f", {provided_that(fix.provided)}"
+    """Return `fix_sentences` as one paragraph."""
+    return " ".join(fix_sentences(fix, verbose=verbose))
+
+
+def fix_sentences(fix: Fix, *, verbose: bool = True) -> list[str]:
+    """Return the change after any harm that it does, and then its effects and its price. Cautions need ``verbose``."""
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
-    lasts = [lasting_text(fix.lasting)] if fix.lasting else []
-    if fix.edits_workloads and fix.lasting and fix.lasting.verdict is Verdict.HOLDS:
-        lasts = ["It lasts if new gangs get the same change."]
-    if fix.lasts_for:
-        own = series(fix.lasts_for, 3)
-        if fix.edits_workloads:
-            own += " with the same change"
-        lasts = [f"It lasts for any number of gangs like {own}, and other gangs were not examined."]
-    effects = "; ".join(_effects(fix)) or "it resolves the problem"
-    if fix.assumptions:
-        basis, effects, lasts = "Not verified", f"it helps only if {', and '.join(fix.assumptions)}", []
-    text = f"{capitalised(changes)}. {basis}: {effects}."
     cautions = [f"Caution: {each}" for each in fix.cautions]
     if cautions and not verbose:
-        cautions = ["First read its caution, with --verbose."]
-    return one_line(" ".join([*_harms(fix), text, *_costs(fix), *lasts, *cautions]))
+        cautions = ["This fix comes with a caution. Add --verbose to read it before you apply the fix."]
+    opening = " ".join([*_harms(fix), f"{capitalised(changes)}."])
+    return [one_line(text) for text in (opening, *_effects(fix), *_durability(fix), *_costs(fix), *cautions)]
+
+
+def _durability(fix: Fix) -> Iterator[str]:
+    """Say whether the problem stays away when more gangs of the same shapes arrive."""
+    if fix.assumptions or fix.lasting is None:
+        return
+    gangs = series(fix.lasts_for, 3) if fix.lasts_for else "the present ones"
+    if fix.lasts_for or fix.lasting.verdict is Verdict.HOLDS:
+        condition = ", provided that they get the same change" if fix.edits_workloads else ""
+        others = " Other gangs were not examined." if fix.lasts_for else ""
+        yield f"The problem stays away even if more gangs like {gangs} arrive{condition}.{others}"
+    elif fix.lasting.verdict is Verdict.VIOLATED:
+        yield f"The problem can return: {fix.lasting.summary}."
+    else:
+        yield "gangproof cannot tell whether the problem returns when more gangs arrive."
 
 
 def _harms(fix: Fix) -> Iterator[str]:
     if fix.loses:
         yield f"This change leaves {counted(len(fix.loses), 'gang')} worse off: {series(fix.loses, 3)}."
     if fix.deleted_pods:
-        yield f"It deletes {counted(fix.deleted_pods, 'running pod')}."
+        yield f"The change deletes {counted(fix.deleted_pods, 'running pod')}."
     for question, _, after in fix.verdicts:
         if question in fix.worsens:
-            yield f"With it, '{question.title}' becomes {after.name}."
+            yield f"With this change, the check '{question.title}' becomes {after.name}."
     if fix.at_risk:
-        yield f"With it, {series(fix.at_risk, 3)} can be left behind work that may never end."
+        yield f"With this change, {series(fix.at_risk, 3)} may have to wait for work that may never end."
 
 
 def _costs(fix: Fix) -> Iterator[str]:
@@ -70,34 +76,50 @@ def _costs(fix: Fix) -> Iterator[str]:
         pods = [
             f"{each.pending} of the {counted(each.waiting, 'waiting pod')} of {each.gang}" for each in fix.still_pending
         ]
-        yield f"It leaves {series(pods, 3)} pending."
+        yield f"The change leaves {series(pods, 3)} pending."
     if fix.prices:
-        yield f"Price: {'; '.join(fix.prices)}."
+        yield f"Price: {', and '.join(fix.prices)}."
 
 
 def _effects(fix: Fix) -> Iterator[str]:
-    yield from _better_verdicts(fix)
+    """Yield what is known about the checks, and then about the gangs. The first sentence says how well it is known."""
+    if fix.assumptions:
+        yield f"Not verified: the change helps only if {', and '.join(fix.assumptions)}."
+        return
+    basis = (
+        f"Not proved, but seen in {counted(fix.orders_tried, 'order')} of events" if fix.orders_tried else "Verified"
+    )
+    if fix.provided:
+        basis += f", {provided_that(fix.provided)}"
+    checks, gangs = list(_better_verdicts(fix)), list(_helped_gangs(fix))
+    summary = checks or gangs[:1] or ["the change resolves the problem"]
+    is_harmless = not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried)
+    yield f"{basis}: {', and '.join(summary)}.{' No gang is worse off.' if is_harmless else ''}"
+    if others := gangs if checks else gangs[1:]:
+        yield " ".join(f"{sentence}." for sentence in others)
+
+
+def _helped_gangs(fix: Fix) -> Iterator[str]:
     if fix.gains:
         yield f"{series(fix.gains)} can start"
     if fix.unblocks:
         yield f"{series(fix.unblocks)} can start after other work ends"
+    if fix.orders_tried and fix.likely_starts:
+        yield f"{series(fix.likely_starts)} can start in the orders that were tried"
     if fix.may_time_out:
         yield f"{series(fix.may_time_out)} may still time out before other work ends"
-    if fix.orders_tried:
-        yield from (f"'{question.title}' holds" for question in fix.likely_holds)
-        if fix.likely_starts:
-            yield f"{series(fix.likely_starts)} can start"
     if unknown := [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]:
-        yield f"the effect on {series(unknown, 3)} is unknown"
-    if not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried):
-        yield "no gang is worse off"
+        yield f"gangproof cannot tell how the change affects {series(unknown, 3)}"
 
 
 def _better_verdicts(fix: Fix) -> Iterator[str]:
-    better = [(f"'{q.title}'", after) for q, _, after in fix.verdicts if q not in fix.worsens]
-    if holding := [title for title, after in better if after is Verdict.HOLDS]:
-        yield f"{series(holding)} {'become' if holding[1:] else 'becomes'} HOLDS"
-    yield from (f"{title} becomes {after.name}" for title, after in better if after is not Verdict.HOLDS)
+    better = [(question, after) for question, _, after in fix.verdicts if question not in fix.worsens]
+    holding = [question for question, after in better if after is Verdict.HOLDS]
+    if titles := [f"'{question.title}'" for question in (*holding, *(fix.likely_holds if fix.orders_tried else ()))]:
+        yield f"the checks {series(titles)} then hold" if titles[1:] else f"the check {titles[0]} then holds"
+    for question, after in better:
+        if after is not Verdict.HOLDS:
+            yield f"the check '{question.title}' becomes {after.name}"
 
 
 def _in_short(changes: Sequence[str]) -> Sequence[str]:
@@ -115,22 +137,13 @@ def _in_short(changes: Sequence[str]) -> Sequence[str]:
     return shown
 
 
-def lasting_text(result: Result) -> str:
-    """Say whether a verdict holds when more gangs of the same shapes arrive."""
-    if result.verdict is Verdict.HOLDS:
-        return "It lasts for any number of such gangs."
-    if result.verdict is Verdict.VIOLATED:
-        return f"It does not last: {result.summary}."
-    return "Whether it lasts when more gangs arrive is unknown."
-
-
 def without_fix(problem: Problem, medium: Medium = Medium.TERMINAL) -> str:
     """Say why a problem has no fix. Only a terminal gets the option that searches further."""
     if medium is not Medium.TERMINAL and not (problem.offered or problem.complete):
         is_asked = not (problem.is_outlook_unknown or problem.only_waits)
         return "The search ran out of time." if is_asked else "No fix was searched for."
     if problem.likely:
-        return "No fix is proved. The likely ones resolve it in all the orders that were tried."
+        return "No fix is proved. The likely fixes resolve the problem in every order of events that was tried."
     if problem.suggestions:
         return "No fix is verified. The suggestions depend on nodes that the input does not show."
     if not problem.complete and problem.is_outlook_unknown:
@@ -138,7 +151,7 @@ def without_fix(problem: Problem, medium: Medium = Medium.TERMINAL) -> str:
     if not problem.complete and problem.only_waits:
         return "A gang that only waits needs no fix. Name one with --gang to search for a way to start it now."
     if not problem.complete:
-        return "The search ran out of time; --time-limit gives it more, within --total-time-limit."
+        return "The search ran out of time. To search longer, raise --time-limit, and --total-time-limit if you set it."
     if problem.unplaceable:
         pod, where = ("placeholder", " in the task-groups annotation") if problem.has_placeholders else ("pod", "")
         cause = f"No setting helps: a {pod} of {series(problem.unplaceable)} fits no node that it may use"
@@ -146,13 +159,11 @@ def without_fix(problem: Problem, medium: Medium = Medium.TERMINAL) -> str:
         if problem.occupants:
             return f"{cause}, with {series(problem.occupants, 3)} holding room there. Free that room, change {advice}"
         return f"{cause}, even an empty one. Change {advice}"
-    gave_up = "The search gave up at its limit of combined remedies, so a fix may exist."
+    gave_up = "The search gave up before it had tried every combination of changes, so a fix may exist."
     if not problem.rejected:
-        return (
-            gave_up if problem.gave_up else "No setting applies to this cause: another person or controller must act."
-        )
+        return gave_up if problem.gave_up else "No setting applies to this cause. A person or a controller must act."
     change, reason = problem.rejected[0]
-    opening = gave_up if problem.gave_up else "No remedy that was tried passes verification."
+    opening = gave_up if problem.gave_up else "None of the changes that were tried is a verified fix."
     return one_line(f"{opening} If you {change}, {reason.removesuffix('.')}.")
 
 
@@ -171,7 +182,7 @@ def fix_lines(
     lines = [f"{label} {series(names, 3)}: {text}" for label, text, names in texts.values()]
     if medium is not Medium.TERMINAL:
         return list(map(one_line, lines))
-    rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists all"] if lines[_MAX_FIXES:] else []
+    rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists them all"] if lines[_MAX_FIXES:] else []
     return [*map(one_line, lines[:_MAX_FIXES]), *rest, *map(one_line, _about_waiting(fixes))]
 
 
@@ -194,16 +205,20 @@ def write_fixes(fixes: Fixes, directory: Path, plan: AdvisedPlan | None = None) 
     if plan:
         lines += ["", f"== Move running pods for {one_line(plan.gang)}"]
         lines.append(to_text([plan_text(plan), *plan_details(plan)]))
-    first: dict[tuple[str, ...], str] = {}
+    stems, written = file_stems(fixes), set[str]()
     skipped = [each for each in fixes.problems if each.only_waits and not (each.complete or each.offered)]
-    for number, problem in enumerate(fixes.problems, 1):
+    for problem in fixes.problems:
         if problem in skipped:
             continue
         lines += ["", f"== {one_line(problem.name)}", *_introduction(problem, fixes)]
-        for stem, fix in named(number, problem):
-            steps = _write_fix(stem, fix, fixes.base, directory)
-            same = first.setdefault(fix.changes, stem)
-            lines += steps if same == stem else ["", f"{stem} is the same as {same}."]
+        for fix in problem.offered:
+            stem = stems[fix.changes]
+            lines += (
+                ["", f"{stem} above applies here too."]
+                if stem in written
+                else _write_fix(stem, fix, fixes.base, directory)
+            )
+            written.add(stem)
     if skipped:
         lines += ["", f"== {one_line(series([each.name for each in skipped]))}", paragraph(without_fix(skipped[0]))]
     write_text(directory / "README.txt", "\n".join(lines) + "\n")
@@ -226,7 +241,7 @@ def _introduction(problem: Problem, fixes: Fixes) -> Iterator[str]:
     elif not problem.offered[0].risk.is_costly:
         return
     elif problem.rejected:
-        yield "These remedies do not resolve it alone:"
+        yield "None of these changes resolves the problem alone:"
     for change, why in problem.rejected:
         yield paragraph(one_line(f"  Tried: {change}. Then {why.removesuffix('.')}."), indent="    ")
 
@@ -239,7 +254,11 @@ def _write_fix(stem: str, fix: Fix, base: Path, directory: Path) -> list[str]:
     return lines + Instructions(stem=stem, steps=fix.steps, diff=fix.diff, base=base).write(directory)
 
 
-def named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:
-    """Yield each fix of a problem with the stem of its files."""
-    slug = re.sub(r"[^A-Za-z0-9]+", "-", problem.name)[:60]
-    return ((f"{number:02}{chr(ord('a') + i)}-{slug}", fix) for i, fix in enumerate(problem.offered))
+def file_stems(fixes: Fixes) -> dict[tuple[str, ...], str]:
+    """Return the stem of the files for the changes of each fix. A fix of several problems is named after the first."""
+    stems: dict[tuple[str, ...], str] = {}
+    for number, problem in enumerate(fixes.problems, 1):
+        slug = re.sub(r"[^A-Za-z0-9]+", "-", problem.name)[:60]
+        for letter, fix in zip(string.ascii_lowercase, problem.offered, strict=False):
+            stems.setdefault(fix.changes, f"{number:02}{letter}-{slug}")
+    return stems

@@ -7,7 +7,7 @@ from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Section
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each, texts
 from gangproof.output.rows import Row
-from gangproof.placements.wording.placement import VALIDATION_KEY, validation_line
+from gangproof.placements.wording.placement import VALIDATION_KEY
 from gangproof.review.lint.rules import SOURCES, Finding
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.display_names import DisplayNames
@@ -59,9 +59,12 @@ class Linted(Answer):
 
     def document(self) -> Iterator[Block]:
         """Yield the number of findings, and each with its places."""
-        yield Headline(counted(len(self.findings), "finding") if self.findings else "no findings")
+        if not self.findings:
+            yield Headline("Lint has no findings.")
+            yield "Lint looks only for known mistakes. To check whether gangs can deadlock, run gangproof review."
+            return
+        yield Headline(f"Lint has {counted(len(self.findings), 'finding')}.")
         for finding in self.findings:
             first, *others = finding.where
-            see_also = [f"see {other}" for other in dict.fromkeys(others)]
+            see_also = [f"See also {other}" for other in dict.fromkeys(others)]
             yield Section(f"{first}: {finding.rule.value}", [finding.why, *see_also])
-        yield validation_line(self.has_unapplied_manifests)

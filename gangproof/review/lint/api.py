@@ -18,7 +18,26 @@ from reference.parsing.pipes import pipes_read_once
 def lint(
     *paths: Input, system: str | None = None, nodes: Nodes = (), columns: Mapping[str, str] | None = None
 ) -> Linted:
-    """Find gangs that cannot be admitted or that can deadlock."""
+    """Find known mistakes in manifests, such as a gang that exceeds its quota.
+
+    Lint runs no scheduler, so it is fast, and it needs no nodes.
+
+    Args:
+        *paths: Files and directories of manifests, a queue configuration, a snapshot, or a Ray cluster YAML.
+        system: The scheduler to ask about, such as ``"volcano"``. By default, gangproof infers it from the input.
+        nodes: The nodes, if the input is a table of jobs or has no Node objects. Give a table of nodes, or a
+            description such as ``"16:gpu=8"``.
+        columns: For a table of jobs, which of your columns holds each field, as with ``--column``.
+
+    Returns:
+        A result that is true if there are no `findings`. Each finding has its `rule`, the places `where` it is, and a
+        sentence `why` it is a mistake.
+
+    Example:
+        >>> result = gangproof.lint(gangproof.example("stuck-gangs"))
+        >>> [finding.rule.value for finding in result.findings]
+        ['leaves-starve-each-other']
+    """
     check_system(system)
     with pipes_read_once():
         files = paths_with_table(paths, nodes, columns, system)

@@ -153,7 +153,7 @@ class _Linter:
             if of is PlaceOf.PODS_THAT_DIFFER and self._cluster.system == System.VOLCANO.value:
                 why = (
                     f"pods of role {name!r} differ in selectors, affinity or requests. Volcano caches predicate "
-                    "failures by role, so one pod's failure rejects the others: give each kind its own task-spec"
+                    "failures by role, so one pod's failure rejects the others. Give each kind of pod its own task-spec"
                 )
                 yield Finding(Rule.DIFFER, (self._place(of, name),), why)
 
@@ -168,13 +168,13 @@ class _Linter:
             groups = gangs[each.gang].definition.task_groups if each.gang in gangs else ()
             for group in (group for group in groups if group.name == each.task_group):
                 over = ", ".join(
-                    f"{name} {show(name, amount)} > {show(name, each.min_resource.amount(name))}"
+                    f"{show(name, amount)} {name} instead of {show(name, each.min_resource.amount(name))}"
                     for name, amount in group.min_resource.items()
                     if amount > each.min_resource.amount(name)
                 )
                 why = (
-                    f"pods of {each.gang!r} request more than the minResource of task group {group.name!r} ({over}): "
-                    "YuniKorn releases the placeholders and schedules the pods one by one; raise minResource"
+                    f"pods of {each.gang!r} request more than the minResource of task group {group.name!r} ({over}). "
+                    "YuniKorn then releases the placeholders, and schedules the pods one by one. Raise minResource"
                 )
                 yield Finding(Rule.PLACEHOLDER, (self._place(PlaceOf.GANG, each.gang),), why)
 
@@ -193,7 +193,7 @@ class _Linter:
         ):
             places = (here(), self._place(PlaceOf.QUEUE, app.queue))
             why = (
-                f"gang {app.name!r} is in {app.queue}, whose sort policy is fair: YuniKorn accepts gangs only with fifo"
+                f"gang {app.name!r} is in {app.queue}, whose sort policy is fair. YuniKorn accepts gangs only with fifo"
             )
             yield Finding(Rule.FAIR, places, why)
         if succeeded:  # its minimum includes pods that need no resources any more
@@ -271,11 +271,14 @@ class _Linter:
         if not conflicts:
             return
         _, r, pair, _ = max(conflicts, key=lambda each: each.excess)
-        needs = " and ".join(f"{g.name!r} in {g.queue} needs {show(r, g.placeholder_ask.amount(r))}" for g in pair)
-        why = f"{parent.name} has {self._amount(r, left[r])} left; gang {needs}. "
-        why += "Each fits alone, but their partial reservations can deadlock"
+        needs = ", and gang ".join(
+            f"{g.name!r} in {g.queue} needs {show(r, g.placeholder_ask.amount(r))}" for g in pair
+        )
+        why = f"Queue {parent.name} has {self._amount(r, left[r])} left. Gang {needs}. "
+        why += "Each fits alone, but they can deadlock if each reserves only some of its pods"
         if len(at_risk := {name for each in conflicts for name in each.at_risk}) > 2:
             why += f" ({len(at_risk)} gangs are at risk)"
+        why += ". To search for a fix, run gangproof review with --fixes DIR"
         places = (self._place(PlaceOf.QUEUE, parent.name), *(self._place(PlaceOf.GANG, g.name) for g in pair))
         yield Finding(Rule.STARVE, places, why)
 

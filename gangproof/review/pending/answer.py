@@ -6,6 +6,7 @@ from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
+from gangproof.analysis.support import CONTRADICTION
 from gangproof.inputs.loading import RAY
 from gangproof.output.answer import first_that_fits
 from gangproof.output.document import (
@@ -22,20 +23,20 @@ from gangproof.output.document import (
     Table,
 )
 from gangproof.output.document import Status as Tag
-from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
-from gangproof.review.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
+from gangproof.placements.wording.placement import caveat_list, validation_line
+from gangproof.review.causes import about, by_outlook, cause_key, cause_sentence, outlook_in_words, samples_in_words
 from gangproof.review.loops import loop_paragraphs, loops_clause
-from gangproof.review.messages import evidence
+from gangproof.review.messages import evidence, release_sentence
 from gangproof.review.pending.record import PendingRecord
 from gangproof.runtime.english import counted
 from reference.cluster import ReasonCode
 from reference.errors import sample, series
 from solver_placement.explain import Explanation, Kind, Status
 
-_MAX_LINES: Final = 48
+_MAX_LINES: Final = 38
 """The release follows."""
 _SHOWN: Final = 3
-_SEARCH: Final = "To search for a verified fix, run gangproof review --fixes DIR --gang {} on the same input."
+_SEARCH: Final = "To search for a verified fix, run gangproof review on the same input with --fixes DIR --gang {}."
 _SMALLER: Final = " A smaller change may be enough for it to start later."
 _OWN_CAUSES: Final = (ReasonCode.OTHER, ReasonCode.UNSUPPORTED, ReasonCode.REJECTED, ReasonCode.MISSING_OBJECT)
 """Gangs with one of these codes need not have anything in common."""
@@ -61,9 +62,9 @@ def pending_document(report: PendingRecord, *, verbose: bool = False) -> Iterato
     sizes = [_Size(None, None, None)] if verbose or report.explanation else _SIZES
     yield from first_that_fits(report, (_of_size(report, size, verbose) for size in sizes), _MAX_LINES)
     if not report.explanation:
-        yield Details("Every pending gang and caveat", lambda: _tables(report))
-    yield validation_line(report.has_unapplied_manifests)
-    yield release_line(report.release)
+        yield Details("Every pending gang and note", lambda: _tables(report))
+    yield validation_line(verbose and report.has_unapplied_manifests)
+    yield release_sentence(report.release)
 
 
 def _of_size(report: PendingRecord, size: _Size, verbose: bool) -> Iterator[Block]:
@@ -76,8 +77,16 @@ def _of_size(report: PendingRecord, size: _Size, verbose: bool) -> Iterator[Bloc
     yield from blocks
     yield Lines(list(samples_in_words(report.samples)))
     if report.to_launch:
-        yield "Nodes to launch: " + ", ".join(f"{count} x {name}" for name, count in report.to_launch) + "."
-    yield caveat_list(report.caveats, size.caveats)
+        yield (
+            "The autoscaler launches these nodes: "
+            + ", ".join(f"{count} x {name}" for name, count in report.to_launch)
+            + "."
+        )
+    # A contradiction is the reason of its gang, which the answer about one gang has just stated.
+    stated = {(CONTRADICTION, gang.gang) for gang in report.pending} if len(report.pending) == 1 else set()
+    yield caveat_list(
+        [caveat for caveat in report.caveats if (caveat.subject, caveat.gang) not in stated], size.caveats
+    )
 
 
 def _tables(report: PendingRecord) -> Iterator[Block]:
@@ -92,14 +101,20 @@ def _tables(report: PendingRecord) -> Iterator[Block]:
 
 def _headline(report: PendingRecord) -> str:
     """Return how many gangs wait, and the eviction loops."""
-    text = f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start"
-    return f"{text} ({loops_clause(report.loops)})" if report.loops else text
+    waiting = counted(len(report.pending) + len(report.starting), "waiting gang")
+    verb = "will certainly start" if report.doubts else "can start"
+    text = f"{len(report.starting):,} of {waiting} {verb} now under the scheduler {report.policy}"
+    return f"{text} ({loops_clause(report.loops)})." if report.loops else f"{text}."
 
 
 def _summary(report: PendingRecord, size: _Size) -> Iterator[Block]:
     if not report.pending and not report.starting and not report.to_launch:
         is_unknown = report.has_unread_work
-        yield Headline("UNKNOWN: objects that may have pods were skipped." if is_unknown else "Nothing is waiting.")
+        yield Headline(
+            "UNKNOWN: no gang waits among the objects that gangproof has read, but it skipped some that may have pods."
+            if is_unknown
+            else "Nothing is waiting."
+        )
         return
     yield Headline(_headline(report))
     for own in by_outlook(report.pending):
@@ -109,23 +124,27 @@ def _summary(report: PendingRecord, size: _Size) -> Iterator[Block]:
     if reported := report.last_reported:
         items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
         items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []
-        yield _list("Predicted to start, but the cluster last reported:", items)
+        yield _list("These gangs start in gangproof's model, but the cluster last reported a refusal:", items)
     if report.pending:
-        more = "; --verbose lists every cause" if size.causes else ""
-        advice = "Add a gang's name to see what would make it fit"
-        yield Hint(command=advice + more, python=advice)
+        example = report.display_names.of(report.pending[0].gang)
+        advice = f"To see what would make a gang fit, add its name, such as {example}"
+        yield Hint(command=advice, python=advice)
 
 
 def _one(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[Block]:
     if found.status is Status.UNKNOWN and report.pending:
-        yield Headline(f"UNKNOWN: {report.pending[0].reason}.")
+        yield Headline(f"UNKNOWN: gangproof cannot tell whether {report.pending[0].gang} starts now.")
+        yield Lines([cause_sentence(report.pending[0].reason)])
         yield from (Lines([line]) for line in evidence(report.pending[0]))
         yield Lines([f"Will it start? {report.pending[0].advice_after_reason}"])
         if constraints := [each.text for each in found.blocking if each.kind is not Kind.SCHEDULER]:
-            yield _list("In the model, these constraints together block it:", constraints)
+            yield _list("In gangproof's model, these constraints together block it:", constraints)
         return
     if found.status is Status.UNKNOWN:
-        yield Headline(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
+        yield Headline(
+            f"UNKNOWN: the time limit was reached before gangproof could tell whether {found.gang} fits. "
+            f"To search longer, raise --time-limit."
+        )
         if report.message:
             yield Labelled("The cluster reports", report.message)
         return
@@ -134,7 +153,11 @@ def _one(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[B
 
 def _fits(report: PendingRecord, found: Explanation) -> Iterator[Block]:
     if found.placement is not None:
-        how = f"is admitted by {report.policy}" if report.policy else "can be placed beside the running pods"
+        how = (
+            f"starts now under the scheduler {report.policy}"
+            if report.policy
+            else "can be placed beside the running pods"
+        )
         victims = [each.victim for each in found.placement.evictions]
         yield Headline(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
         if report.message:
@@ -147,21 +170,25 @@ def _blocked(report: PendingRecord, found: Explanation, verbose: bool) -> Iterat
     if not report.pending:
         yield Headline(f"BLOCKED: {found.gang} does not fit beside the running pods.")
     for each in report.pending:
-        yield Headline(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} {report.policy}.")
-        held = [f"Held by: {_holders(each)}"] if each.holders else []
-        lines = [f"Cause: {each.reason}", *held, f"Will waiting help? {each.advice}"]
+        yield Headline(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} the scheduler {report.policy}.")
+        held = (
+            [f"What it lacks is held by {_holders(each)}."]
+            if each.holders and "holder" not in each.reason.details
+            else []
+        )
+        lines = [cause_sentence(each.reason), *held, f"Will waiting help? {each.advice}"]
         lines += [f"The cluster reports: {each.message}"] if each.message else []
         yield Lines(lines)
     if first := found.placed_first:
         yield f"Pods of {series(first, _SHOWN)} are not bound yet. They go first, and count as running here."
     if found.placement is not None:
-        yield "It fits the free nodes and queue maxima: only the scheduler's rules block it."
+        yield "The nodes and the maxima of its queues have room for it, so only the scheduler's own rules block it."
     if not any(each.kind is Kind.SCHEDULER for each in found.blocking):
         yield from _constraints(found, verbose)
     if not found.in_time:
         yield "The time limit was reached, so the constraints may be incomplete or not minimal."
     elif not found.complete:
-        yield "There may be more blocking sets and more corrections."
+        yield "Other constraints may block it too, and other changes may make it fit."
     if report.pending and report.policy != RAY:
         yield Only(Medium.TERMINAL, [_SEARCH.format(found.gang) + (_SMALLER if found.corrections else "")])
 
@@ -176,13 +203,16 @@ def _constraints(found: Explanation, verbose: bool) -> Iterator[Block]:
     others, corrections = (found.other_blocking, found.corrections) if verbose else ((), found.corrections[:_SHOWN])
     yield _list("These constraints together block it:", (each.text for each in found.blocking))
     for other in others:
-        yield _list("So do these:", (each.text for each in other))
+        yield _list("These constraints together block it too:", (each.text for each in other))
     for i, correction in enumerate(corrections):
         changes = "this change" if len(correction.steps) == 1 else "all of these changes"
         yield _list(f"{'Or' if i else 'It fits now'} with {changes}:", correction.steps)
     if (others, corrections) != (found.other_blocking, found.corrections):
-        sets, ways = counted(len(found.other_blocking) + 1, "blocking set"), counted(len(found.corrections), "way")
-        yield Hint(command=f"--verbose lists {sets} and {ways} to make it fit")
+        yield Hint(
+            command=(
+                f"--verbose lists all blocking constraints, and {counted(len(found.corrections), 'way')} to make it fit"
+            )
+        )
 
 
 def _holders(gang: Diagnosis, count: int | None = None) -> str:
@@ -195,18 +225,20 @@ def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[Block]:
     groups = _by_cause(gangs)
     shown = groups[: size.causes]
     for number, (first, *others) in enumerate(shown):
-        progress = "" if "placeholders" in first.reason.details else _progress(first)
-        yield Bullets([f"{about(first.gang + progress, first.reason)}."])
+        progress = _progress(first)
+        yield Bullets([about(first.gang + progress, first.reason)])
         is_repeated = bool(first.provided) and number > 0 and first.advice == shown[number - 1][0].advice
         lines = list(_advice(first, is_repeated=is_repeated)) if size.advised is None or number < size.advised else []
         if not lines and first.provided and number == 0:
             lines.append(f"Will waiting help? {first.advice}")
         lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []
         if others:
-            lines.append(f"Similar cause: {series([e.gang for e in others], _SHOWN if size.causes else len(others))}.")
+            names = series([other.gang for other in others], _SHOWN if size.causes else len(others))
+            lines.append(f"The cause is similar for {names}.")
         yield Section("", lines)
     if rest := Counter(each.reason.code.value.replace("_", " ") for own in groups[len(shown) :] for each in own):
-        yield Bullets([f"Not shown: {', '.join(f'{code} ({n:,})' for code, n in rest.most_common())}."])
+        counts = ", ".join(f"{code} ({counted(count, 'gang')})" for code, count in rest.most_common())
+        yield Hint(f"The others wait for these causes: {counts}", command="To list them all, add --verbose")
 
 
 def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
@@ -232,11 +264,13 @@ def _advice(gang: Diagnosis, *, is_repeated: bool) -> Iterator[str]:
     if gang.after_timeouts or gang.times_out or gang.provided or not is_plain:
         yield f"Will waiting help? {'As above.' if is_repeated else gang.advice_after_reason}"
     if is_plain and not gang.after_timeouts and gang.holders and "holder" not in gang.reason.details:
-        yield f"Held by {_holders(gang, 2)}."
+        yield f"What it lacks is held by {_holders(gang, 2)}."
 
 
 def _progress(gang: Diagnosis) -> str:
-    return f" ({gang.bound} bound, minimum {gang.minimum})" if gang.bound else ""
+    if not gang.bound or "placeholders" in gang.reason.details:  # that reason has the figures
+        return ""
+    return f" ({counted(gang.bound, 'pod')} bound, minimum {gang.minimum})"
 
 
 def _list(head: str, items: Iterable[str]) -> Lines:

@@ -75,9 +75,31 @@ def explain_pending(
     nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
 ) -> PendingReport:
-    """Explain why a gang is pending, whether waiting will help, and which changes make it fit.
+    """Explain why gangs are pending, and whether waiting will help.
 
-    Without ``gang``, give the cause for every pending gang. Files for Ray's autoscaler are detected.
+    Args:
+        cluster: A snapshot, files and directories of manifests, or the files of a Ray cluster.
+        gang: The name of one gang, of its Job or other owner, or of one of its pods. The answer then also says which
+            changes would make room for that gang. By default, it covers every pending gang.
+        policy: The scheduler to run. The default is the cluster's own.
+        options: The options of that scheduler.
+        alone: Only check whether `gang` fits beside the running pods, whatever the scheduler does.
+        time_limit: The seconds for the search. What has no answer by then is unknown.
+        system: The scheduler to ask about, such as ``"volcano"``. By default, gangproof infers it from the input.
+        gang_seed: The seed with which the pods of an openb trace are grouped into gangs.
+        nodes: The nodes, if the input is a table of jobs or has no Node objects. Give a table of nodes, or a
+            description such as ``"16:gpu=8"``.
+        columns: For a table of jobs, which of your columns holds each field, as with ``--column``.
+
+    Returns:
+        A result whose `starting` names the gangs that start now. Each item of `pending` has a `gang`, its `reason`,
+        and the `outlook` and `advice` that say whether waiting helps. If you name a gang, `explanation` has the
+        constraints that block it and the changes that make it fit.
+
+    Example:
+        >>> report = gangproof.explain_pending(gangproof.example("stuck-gangs"))
+        >>> [(pending.gang, pending.outlook.value) for pending in report.pending]
+        [('speech', 'stuck'), ('vision', 'stuck')]
     """
     policy, options = one_setting(policy, options)
     policy = policy_name(policy, RAY)
@@ -273,7 +295,7 @@ def _qualified_by_caveats(cluster: Cluster, report: PendingReport) -> PendingRep
 def _about_doubtful_fit(cluster: Cluster, found: Explanation, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
     """Report that the solver's answer cannot be trusted, because of ``doubt``."""
     result = "fits" if found.status is Status.FITS else "does not fit"
-    advice = f"Unknown. It {result} in our model, but the real cluster may differ."
+    advice = f"Unknown. It {result} in gangproof's model, but the real cluster may differ."
     message = cluster.gangs()[found.gang].message
     unsure = Diagnosis(found.gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice, message)
     explanation = replace(found, status=Status.UNKNOWN, placement=None)

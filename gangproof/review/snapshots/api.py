@@ -49,10 +49,28 @@ def snapshot(
     ray_config: StrPath | None = None,
     ray_python: StrPath | None = None,
 ) -> Snapshot | RaySnapshot:
-    """Collect nodes, pods, workloads, queues and scheduler configuration with kubectl, read-only.
+    """Save a live cluster's nodes, pods, queues and scheduler settings in one file.
 
-    With ``anonymize``, names are replaced consistently, so that the answers stay the same. With ``ray``, the address
-    of a GCS, a Ray cluster is collected instead, as by ``snapshot_ray``.
+    The function only reads, through kubectl. It keeps only the fields that affect scheduling, and never requests
+    Secrets.
+
+    Args:
+        output: The JSON file to write. By default, no file is written.
+        context: The kubectl context. The default is the current one.
+        kubeconfig: The kubeconfig file. The default is kubectl's own.
+        timeout: The seconds for each call of kubectl or Ray.
+        anonymize: Replace names and labels. The answers about the snapshot stay the same.
+        ray: The address of a Ray cluster to read instead, as `snapshot_ray` does.
+        ray_config: With `ray`, the cluster YAML or the RayCluster manifest.
+        ray_python: With `ray`, a Python interpreter that has Ray.
+
+    Returns:
+        The snapshot. `objects` has the objects of each resource, and `missing` the resources that could not be listed.
+        With `ray`, it is the result of `snapshot_ray`.
+
+    Example:
+        >>> gangproof.snapshot("cluster.json", context="production")  # doctest: +SKIP
+        >>> gangproof.review_cluster("cluster.json")  # doctest: +SKIP
     """
     if ray is not None:
         if context or kubeconfig:

@@ -56,11 +56,25 @@ def snapshot_ray(
     timeout: float = 600,
     anonymize: bool = False,
 ) -> RaySnapshot:
-    """Collect nodes, demand, placement groups and the autoscaler's node types from the GCS at ``address``.
+    """Save a live Ray cluster's nodes, pending requests, placement groups and node types in one file.
 
-    ``config`` is the cluster YAML or the RayCluster. On the head node it defaults to the file that the autoscaler
-    reads. ``python`` is an interpreter with Ray, by default that of the ``ray`` command.
-    With ``anonymize``, names are replaced consistently. Raises InputError.
+    The function only reads, through your own installation of Ray. It starts no job.
+
+    Args:
+        address: The address of Ray's Global Control Service, as ``"HOST:PORT"`` or ``"auto"``.
+        output: The JSON file to write. By default, no file is written.
+        config: The cluster YAML or the RayCluster manifest, which has the node types. On the head node, the default is
+            the file that the autoscaler reads.
+        python: A Python interpreter that has Ray. The default is that of the ``ray`` command.
+        timeout: The seconds to wait for Ray.
+        anonymize: Replace names, addresses, labels and custom resources.
+
+    Returns:
+        The snapshot. `content` has its data, and `configuration` names the file that the node types came from.
+
+    Example:
+        >>> gangproof.snapshot_ray("auto", "ray.json")  # doctest: +SKIP
+        >>> gangproof.explain_pending("ray.json")  # doctest: +SKIP
     """
     if not _ADDRESS.fullmatch(address):
         raise UsageError(f"{shorten(address)!r} is not an address of the GCS: give HOST:PORT (usually 6379) or auto")

@@ -8,11 +8,11 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
 from gangproof.output.document import Block, Headline, Hint, Lines, Medium, Only
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
-from gangproof.placements.wording.placement import caveat_list, release_line, validation_line
+from gangproof.placements.wording.placement import caveat_list, validation_line
 from gangproof.review.causes import cause_sentence, is_same_quota
 from gangproof.review.effects import doubt_list, effect_list, paragraphs
 from gangproof.review.loops import loop_paragraphs, loops_clause
-from gangproof.review.messages import evidence
+from gangproof.review.messages import evidence, release_sentence
 from gangproof.review.whatif.record import GangAnswer, Moves, WhatIfRecord
 from gangproof.review.whatif.timing import StartTime
 from gangproof.runtime.english import counted
@@ -22,10 +22,9 @@ from reference.errors import one_line, series
 _SHOWN: Final = 5
 _LISTED: Final = 10
 _NEXT_STEP: Final = (
-    "To search for a fix, run gangproof review --fixes DIR on the snapshot and any submitted files. "
-    "To try one, use --patch or --add-nodes."
+    "To search for a fix, run gangproof review with --fixes DIR on the snapshot and any files that you submit."
 )
-_NO_EFFECT: Final = "The reviews before and after show no other effect."
+_NO_EFFECT: Final = "gangproof found no other effect on a gang or a check."
 _SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
 
 
@@ -41,9 +40,9 @@ def what_if_document(result: WhatIfRecord, *, verbose: bool = False) -> Iterator
         yield effect_list(changed, verbose=verbose) if changed.effects else _NO_EFFECT
     if result.has_manifests and _needs_help(result):
         yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])
-    yield doubt_list(changed, caveats) if changed else caveat_list(result.caveats, caveats)
-    yield validation_line(result.has_unapplied_manifests)
-    yield release_line(result.release)
+    yield doubt_list(changed, caveats, verbose=verbose) if changed else caveat_list(result.caveats, caveats)
+    yield validation_line(verbose and result.has_unapplied_manifests)
+    yield release_sentence(result.release)
 
 
 def _first_line(result: WhatIfRecord) -> str:
@@ -73,7 +72,7 @@ def _answers(result: WhatIfRecord, verbose: bool) -> Iterator[Block]:
     if rest := [each for own in groups[len(shown) :] for each in own]:
         waiting = sum(not each.starts for each in rest)
         more = f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now)"
-        yield Hint(more, command="--verbose lists all", python="rows has them all")
+        yield Hint(more, command="To list them all, add --verbose", python="The attribute rows has them all")
 
 
 def _harms(result: WhatIfRecord, verbose: bool) -> Iterator[str]:
@@ -84,7 +83,13 @@ def _harms(result: WhatIfRecord, verbose: bool) -> Iterator[str]:
         (result.may_be_lost, "In some orders of events, {} lose{s} pods that nothing creates again."),
         (result.delays, "{} no longer start{s} now."),
         (result.requeued, "{} lose{s} pods, which are created again."),
-        (result.unanswered, "No answer for {}: its kind is not read, or this scheduler does not get all its pods."),
+        (
+            result.unanswered,
+            (
+                "There is no answer for {}, because gangproof does not read its kind, "
+                "or some of its pods go to another scheduler."
+            ),
+        ),
     )
     for names, text in harms:
         if names:
@@ -123,7 +128,7 @@ def _starting(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> str:
     nodes, (placed, size) = dict.fromkeys(node for each in alike for node in each.nodes), alike[0].pods
     part = f" with {placed} of its {size} pods" if placed < size else ""
     is_lucky = any(each.gang in may_starve for each in alike)
-    doubt = " That relies on the order in which the waiting workloads are submitted." if is_lucky else ""
+    doubt = " That depends on the order in which the waiting workloads are submitted." if is_lucky else ""
     return f"{name} start{s} now{part}, on {series(nodes)}.{doubt}"
 
 
@@ -133,7 +138,7 @@ def _pending(alike: Sequence[GangAnswer], gang: Diagnosis, explained: Sequence[D
         yield f"{name} start{s} now in the likeliest order of events."
         yield f"{'Is it' if s else 'Are they'} sure to start? {gang.advice}"
     elif gang.status.is_open:
-        yield f"It is unknown whether {name} start{s} now: {reason}."
+        yield f"gangproof cannot tell whether {name} start{s} now. {cause_sentence(reason)}"
         yield f"Will waiting help? {gang.advice}"
     else:
         placed, size = alike[0].pods
@@ -164,16 +169,20 @@ def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str | 
         yield f"{'It evicts' if is_one else 'They evict'} {series(victims, _LISTED) or 'nobody'}."
     if needed := answer.waits_for:
         names = list(needed.workloads)
-        doubt = " Other work may do as well." if needed.is_minimal else " Less may be enough: the time ran out."
+        doubt = (
+            " The end of other work may be enough too."
+            if needed.is_minimal
+            else " The time ran out, so fewer may be enough."
+        )
         yield f"It starts once {series(names, _LISTED)} {'has' if len(names) == 1 else 'have'} finished.{doubt}"
         if answer.why_no_time:
-            yield f"No time is given, as {answer.why_no_time}."
+            yield f"gangproof cannot estimate when, because {answer.why_no_time}."
     if answer.start_time:
         yield _start(answer.start_time)
     if (plan := answer.advised_plan) and (plan.has_room or plan.obstacle):
         yield plan_text(plan)
         if plan.commands and not verbose:
-            yield Hint(command="--verbose has the commands")
+            yield Hint(command="To get the commands, add --verbose")
     elif answer.moves:
         yield _moves(answer.moves)
 
@@ -182,7 +191,7 @@ def _start(time: StartTime) -> str:
     when = " to ".join(dict.fromkeys(map(_clock, (time.earliest, time.latest))))
     sources = Counter(own.source for _, own in time.durations)
     used = " and ".join(f"{_SOURCES[name]} ({counted(count, 'workload')})" for name, count in sources.items())
-    text = f"It starts {when} after the snapshot if no new gang arrives, by the durations from {used}."
+    text = f"It starts {when} after the snapshot if no new gang arrives. This estimate uses the durations from {used}."
     if time.assumed_running:
         text += f" Work without a known duration is assumed to keep running: {series(time.assumed_running, 3)}."
     return text
@@ -197,5 +206,8 @@ def _moves(found: Moves) -> str:
     if not found.fits:
         return "No move of running pods makes it fit." if found.is_proved else "No moves were found in time."
     if not found.moves:
-        return "It fits without a move: only the scheduler's rules keep it waiting."
-    return f"It fits after {counted(len(found.moves), 'move')}, but no steps were found."
+        return "It fits without moving a pod, so only the scheduler's own rules keep it waiting."
+    return (
+        f"It fits after {counted(len(found.moves), 'move')}, "
+        f"but gangproof found no steps that make the scheduler do that."
+    )

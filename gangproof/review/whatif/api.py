@@ -49,8 +49,8 @@ if TYPE_CHECKING:
 TIME_LIMIT = DefaultLimit(30)
 _MAY_BE_PENDING = "may be pending"
 _NO_MANIFESTS = (
-    "what-if changes a cluster by editing its Kubernetes objects, and this input has none; "
-    "give those, or make the change in a copy and review both"
+    "what-if changes a cluster by editing its Kubernetes objects, and this input has none. "
+    "Give it manifests or a snapshot, or edit a copy of the input and run `gangproof review BEFORE AFTER`"
 )
 
 
@@ -75,17 +75,41 @@ def what_if(
     total_time_limit: float | None = None,
     system: str | None = None,
 ) -> WhatIf:
-    """Say what happens to a snapshot if manifests are submitted, objects are patched, or nodes are added or drained.
+    """Predict what happens if you submit a job, patch an object, or add or drain nodes.
 
-    The changes edit manifests. So about a table or a ``Cluster``, ask only for ``gangs``.
-    ``add_nodes`` gives the number of copies of each node, and ``drain`` the nodes to remove, by name or ``key=value``.
-    A node to add can also be a file with a Node manifest.
-    A patch is ``FILE`` or ``KIND/NAME=FILE``. The ``gangs`` also get the work that they wait for, and a start time if
-    ``durations`` or the snapshot tell it. With ``moves``, a gang that does not start gets the fewest pods to move.
-    The result's ``is_acceptable()`` allows a gang that only has to wait with ``may_wait``, and no gang that evicts
-    another with ``no_evictions``.
-    ``time_limit`` is for each search, and ``total_time_limit`` for the whole call: by default 90 s, or none if you
-    set ``time_limit``.
+    The changes are made in a copy of the input's manifests, and never in a cluster. A table of jobs or a `Cluster` has
+    no manifests, so for those you can only ask when `gangs` start.
+
+    Args:
+        *paths: A snapshot, or files and directories of manifests.
+        nodes: The nodes, if the input is a table of jobs or has no Node objects. Give a table of nodes, or a
+            description such as ``"16:gpu=8"``.
+        columns: For a table of jobs, which of your columns holds each field, as with ``--column``.
+        submit: The manifests of new workloads.
+        patches: Edited objects, merge patches or JSON patches, each as ``"FILE"`` or ``"KIND/NAME=FILE"``.
+        add_nodes: How many copies of each node to add. A node is a name, a label ``"key=value"``, or a file with a
+            Node manifest.
+        drain: The nodes to remove, each as a name or a label ``"key=value"``.
+        gangs: The waiting gangs to ask about. The answer says which work each waits for, and when it starts.
+        durations: How long the running work takes, as a YAML file or a mapping such as ``{"etl-*": "2h"}``.
+        moves: For a gang that does not start, look for the fewest running pods to move.
+        may_wait: Accept a gang that only has to wait for other work.
+        no_evictions: Do not accept a gang that starts by evicting others.
+        output: The file for an HTML report that compares the cluster before and after.
+        time_limit: The seconds for each search.
+        total_time_limit: The seconds for the whole call. The default is 90, or no limit if you set `time_limit`.
+        system: The scheduler to ask about, such as ``"volcano"``. By default, gangproof infers it from the input.
+
+    Returns:
+        A result that is true if the submitted and named gangs start now, nothing gets worse, and there is no eviction
+        loop. `is_acceptable()` returns the same, or None if that is unknown. Each item of `gangs` says whether a gang
+        `starts`, on which `nodes`, and what it `evicts`. `comparison` has the effects on other work.
+
+    Example:
+        >>> cluster = gangproof.example("volcano-weights") / "after"
+        >>> result = gangproof.what_if(cluster, gangs=["pretrain"])
+        >>> [(answer.gang, answer.starts) for answer in result.gangs]
+        [('ml/pretrain', False)]
     """
     check_system(system)
     inputs, drained, asked = paths_with_table(paths, nodes, columns, system), _texts(drain), _texts(gangs)
@@ -144,9 +168,13 @@ def what_if(
 
 def _check_question(*, is_changed: bool, has_gangs: bool, needs_gangs: bool) -> None:
     if not (is_changed or has_gangs):
-        raise UsageError("nothing is asked: give `submit`, `patches`, `add_nodes`, `drain` or `gangs`")
+        raise UsageError(
+            "what-if needs a change or a gang to ask about. Give `submit`, `patches`, `add_nodes`, `drain` or `gangs`"
+        )
     if needs_gangs and not has_gangs:
-        raise UsageError("`moves` and `durations` are about a gang: give `gangs` or `submit`")
+        raise UsageError(
+            "`moves` and `durations` need a gang. Name one with `gangs`, or give its manifest with `submit`"
+        )
 
 
 def _snapshot(inputs: Sequence[str], system: str | None, *, only_submits: bool) -> Documents:

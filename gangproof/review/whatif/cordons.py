@@ -29,7 +29,9 @@ def with_cordon_caveats(found: Changed, seconds: float) -> Changed:
         if TIMED_OUT in (kept.get(name), removed.get(name)):
             effect = "and the time ran out before the effect of that was known"
         elif name in kept and name in removed and kept[name] != removed[name]:
-            effect = f"which changes the answer for {name} from '{removed[name]}' to '{kept[name]}'"
+            effect = (
+                f"and while that node exists, the answer for {name} changes from '{removed[name]}' to '{kept[name]}'"
+            )
         else:
             continue
         text = f"kubectl drain leaves {sample(list(found.drained))} cordoned, {effect}"

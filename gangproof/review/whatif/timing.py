@@ -144,7 +144,7 @@ class Timing:
             shortest = self._timed_run(gang, least_left)
             longest = self._timed_run(gang, most_left)
         except Exhausted:
-            return "the time ran out. See --time-limit"
+            return "the time ran out. To search longer, raise --time-limit"
         if known and shortest and longest:
             used = sorted({*shortest.finished, *longest.finished})
             return StartTime(
@@ -155,7 +155,7 @@ class Timing:
             )
         if overdue:
             return f"some work has already run longer than its duration: {sample(sorted(overdue), 3)}"
-        return "the durations of that work are not known. See --durations"
+        return "the durations of that work are not known. You can state them with --durations FILE"
 
     def _known_durations(self, durations: Durations) -> dict[str, Duration]:
         known = {}

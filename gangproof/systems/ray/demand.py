@@ -34,7 +34,7 @@ _STARVED: Final = "will wait forever if the placement groups that fill the nodes
 _BYTES: Final = re.compile(r"(\w*memory\w*): ([0-9]+(?:\.[0-9]+)?(?:e\+[0-9]{2})?)(?=[,}])")
 _HIDDEN_REPLICAS: Final = "the input does not show how many replicas each node has, which max_replicas_per_node limits"
 _HIDDEN_NODE: Final = "the input does not show the node:* resources of the nodes"
-_BETTER_EXPORT: Final = "`gangproof snapshot --ray ADDRESS` collects that"
+_BETTER_EXPORT: Final = "`gangproof snapshot --ray ADDRESS` collects what is missing"
 
 
 class RayAnalysis:
@@ -79,12 +79,12 @@ class RayAnalysis:
                 diagnosis = self._diagnosis(i, blocked[1])
             elif demand.name in self._blocked:
                 reason = Reason(self._blocked[demand.name], ReasonCode.UNSUPPORTED)
-                advice = "Unknown. It starts now in our model, but the real cluster may differ."
+                advice = "Unknown. It starts now in gangproof's model, but the real cluster may differ."
                 diagnosis = Diagnosis(demand.name, reason, Outlook.UNKNOWN, advice)
             elif contradiction := self._contradiction(demand):
                 predicted, hidden = contradiction
                 reason = Reason(f"Ray lists it as pending, although {predicted}", ReasonCode.UNSUPPORTED)
-                diagnosis = Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {hidden}; {_BETTER_EXPORT}.")
+                diagnosis = Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {hidden}. {_BETTER_EXPORT}.")
             else:
                 continue
             held = self._held_bundles(demand)
@@ -92,7 +92,11 @@ class RayAnalysis:
             found.append(replace(diagnosis, bound=held, minimum=size))
         for name, why in self.export.unknown.items():
             reason = Reason(f"Ray lists it as pending, and {why}", ReasonCode.UNSUPPORTED)
-            found.append(Diagnosis(name, reason, Outlook.UNKNOWN, f"Unknown: {_BETTER_EXPORT}."))
+            found.append(
+                Diagnosis(
+                    name, reason, Outlook.UNKNOWN, f"Unknown, because the input lacks some details. {_BETTER_EXPORT}."
+                )
+            )
         for name in (each.name for each in self._declared.gangs if each.name not in self.export.unknown):
             if label := self.export.topologies.get(name):
                 reason = Reason(f"its topology_strategy for {label} is not modelled", ReasonCode.UNSUPPORTED)
@@ -215,7 +219,7 @@ class RayAnalysis:
             cause = f"groups that have lost a node and cannot be completed keep their bundles: {sample(others)}"
             advice = f"No. It would start alone, but {cause if others else 'other demand takes the nodes first'}."
             return replace(answer, outlook=Outlook.STUCK, advice=advice)
-        advice = "No. It is infeasible even without other demand."
+        advice = "No. It does not fit even without other demand."
         if reason.code is ReasonCode.NO_NODE_FITS:
             advice = "No. Add a node type that fits, or change the request."
         return replace(answer, outlook=Outlook.NEVER, advice=advice)
@@ -232,7 +236,7 @@ class RayAnalysis:
         reason = Reason("it is pinned to a node that the input does not identify", ReasonCode.UNSUPPORTED)
         if found and not self.dynamics.demands[1:]:  # no rival has taken the room
             reason = found.reason
-        return Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {_HIDDEN_NODE}; {_BETTER_EXPORT}.")
+        return Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {_HIDDEN_NODE}. {_BETTER_EXPORT}.")
 
     @cached_property
     def _pending_without_pins(self) -> dict[str, Diagnosis]:
@@ -321,7 +325,13 @@ class RayAnalysis:
                 "it waits inside a placement group, and `ray status` does not say which", ReasonCode.UNSUPPORTED
             )
             name = f"{request_name(each, unit)} in a placement group"
-            yield Diagnosis(name, reason, Outlook.UNKNOWN, f"Unknown: {_BETTER_EXPORT}.", minimum=count)
+            yield Diagnosis(
+                name,
+                reason,
+                Outlook.UNKNOWN,
+                f"Unknown, because the input lacks some details. {_BETTER_EXPORT}.",
+                minimum=count,
+            )
         for each, count in self.request.requests:
             if not (group := max(map(group_of, each.asked), default="")) or not count:
                 continue

@@ -24,7 +24,7 @@ _GROUP_KEYS: Final[tuple[str, ...]] = (
     "spark-app-selector", "yunikorn.apache.org/app-id", "yunikorn.apache.org/queue", "yunikorn.apache.org/user.info",
 )  # fmt: skip
 _MISSING_PODS: Final = Caveat(
-    "replicas", "some workloads have fewer pods than replicas: only existing pods count", effects=Effect.ASSUMES
+    "replicas", "some workloads have fewer pods than replicas, and only the existing pods count", effects=Effect.ASSUMES
 )
 _KEEP_POD_NAMES: Final = ("LeaderWorkerSet", "StatefulSet")
 """These replace a pod only once it is gone."""

@@ -57,7 +57,7 @@ def note_missing_services(contents: Contents, cluster: Cluster, pods: Iterable[P
     if contents.snapshots.unlisted_services:
         why = f"the snapshot could not list services ({contents.snapshots.unlisted_services})"
     elif is_scored and contents.snapshots.predate_services:
-        why = "this snapshot is from an earlier release, and has no Services"
+        why = "this snapshot is from an earlier release of gangproof, and has no Services"
     elif (
         is_scored
         and contents.snapshots.taken_at is None
@@ -67,7 +67,7 @@ def note_missing_services(contents: Contents, cluster: Cluster, pods: Iterable[P
         why = "a pod has a subdomain, but the input has no Services"
     else:
         return
-    text = f"{why}: the scheduler may spread the pods of a Service over other nodes"
+    text = f"{why}, so the scheduler may spread the pods of a Service over other nodes"
     contents.diagnostics.general_caveat(Caveat.of(CaveatCode.SERVICES, text, effects=Effect.NONE))
 
 

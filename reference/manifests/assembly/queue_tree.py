@@ -48,7 +48,10 @@ class NamedQueues:
 
 def assumed_queue(name: str, source: Field, diagnostics: Diagnostics) -> Declared:
     """Return a queue without limits, for an input that has no Queue objects."""
-    text = f"the input has no Queue objects: assuming that {name!r} has no limits but the size of the cluster"
+    text = (
+        f"the input has no Queue objects, "
+        f"so gangproof assumes that queue {name!r} has no limits but the size of the cluster"
+    )
     diagnostics.caveat(source, Caveat("Queue", text, effects=Effect.ASSUMES))
     return Declared(name, Queue(name), None, source)
 

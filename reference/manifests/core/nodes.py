@@ -35,11 +35,17 @@ def _capacity(field: Field, diagnostics: Diagnostics) -> Resources:
     if amounts is None:
         amounts = status.need("capacity", "status.allocatable (or at least status.capacity)")
         diagnostics.add(
-            status, "the node has no allocatable: using capacity, which includes system reserves", "capacity"
+            status,
+            "the node has no allocatable, so gangproof uses its capacity, which includes system reserves",
+            "capacity",
         )
     capacity = kubernetes_resources(amounts)
     if PODS not in capacity:
-        diagnostics.add(amounts, "the node does not limit pods: assuming any number fits", "node pods")
+        diagnostics.add(
+            amounts,
+            "the node does not limit its number of pods, so gangproof assumes that any number fits",
+            "node pods",
+        )
     return capacity
 
 

@@ -227,7 +227,7 @@ def by_name(objects: Iterable[Object], namespaced: bool = True) -> dict[str, Obj
 def unread(field: Field | None, diagnostics: Diagnostics, what: str, *used: str) -> None:
     """Warn about the members of ``field`` that are not among ``used``."""
     if field is not None and (rest := [key for key, _ in field.members() if key not in used]):
-        text = f"ignoring these fields of {what}: {', '.join(sorted(rest))}"
+        text = f"gangproof ignores these fields of {what}: {', '.join(sorted(rest))}"
         diagnostics.add(field.child(rest[0], field.mapping()[rest[0]]), text, text, of_key=True)
 
 

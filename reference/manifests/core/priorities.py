@@ -58,7 +58,7 @@ class Priorities:
         if (kind, text) in self._values:
             return self._values[kind, text]
         if text:
-            assumed = f"{kind} {text!r} is not in the input: assuming priority {self._default}"
+            assumed = f"{kind} {text!r} is not in the input, so gangproof assumes priority {self._default}"
             self._diagnostics.caveat(name, Caveat(f"{kind} {text}", assumed, effects=Effect.ASSUMES))
         return self._default
 

@@ -144,7 +144,10 @@ class KaiGangs:
         self._note_extra_pods(header, first.source, parts, minimum)
         is_set_by_operator = workload is not None and workload.source.group == "ray.io"
         if not first.scheduler and not first.requested_system and not is_set_by_operator:
-            text = f"{name} does not set schedulerName kai-scheduler, so KAI ignores it: assuming that it is set"
+            text = (
+                f"{name} does not set schedulerName kai-scheduler, so KAI ignores it. "
+                f"This answer assumes that you set it"
+            )
             builder.diagnostics.caveat(first.source, Caveat("spec.schedulerName", text, name))
         source = workload.source if workload else first
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)

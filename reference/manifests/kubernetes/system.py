@@ -64,7 +64,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     if index.of(COSCHEDULING, "ElasticQuota", "PodGroup") or any(map(is_coscheduled, pods)):
         builder.setup.system = System.COSCHEDULING.value
         text = (
-            "kube-scheduler's PodGroup cycle stands in for the Coscheduling plugin, "
+            "gangproof's model of kube-scheduler's PodGroups stands in for the Coscheduling plugin, "
             "which places and preempts pod by pod and holds nodes until its timeout"
         )
         builder.diagnostics.caveats[Caveat("Coscheduling", text, effects=Effect.ASSUMES)] = None

@@ -72,7 +72,7 @@ class QueueAccess:
         if stated is None:
             return False
         if known is None and any(each.key != NAMESPACE_NAME for each in selector):
-            text = f"Namespace {namespace} is not given: it is assumed to match ClusterQueue {queue.name}"
+            text = f"Namespace {namespace} is not in the input, so it is assumed to match ClusterQueue {queue.name}"
             self._builder.diagnostics.namespace_caveat(namespace, stated, Caveat("spec.namespaceSelector", text))
             return True
         return matches_all(selector, labels)

@@ -134,7 +134,10 @@ class Management:
     def _selects(self, namespace: str) -> bool:
         known, selector = self._index.find(CORE, "Namespace", namespace), self._config.namespaces
         if known is None and any(each.key != NAMESPACE_NAME for each in selector):
-            text = f"Namespace {namespace} is not given: it is assumed to match Kueue's managedJobsNamespaceSelector"
+            text = (
+                f"Namespace {namespace} is not in the input, "
+                f"so it is assumed to match Kueue's managedJobsNamespaceSelector"
+            )
             self._index.diagnostics.caveats[Caveat("managedJobsNamespaceSelector", text)] = None
             return True
         labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}

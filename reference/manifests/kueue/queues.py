@@ -136,7 +136,7 @@ def _why_inactive(
                 text = f"ClusterQueue {queue.name} is inactive: {kind} {name} does not exist"
                 diagnostics.finding(queue.spec, text)
                 return Reason(text, ReasonCode.MISSING_OBJECT, queue=spec.name)
-            text = f"the {kind} {name!r} is not given: it is assumed to exist and to allow every node"
+            text = f"the {kind} {name!r} is not in the input, so it is assumed to exist and to allow every node"
             diagnostics.caveat(queue.spec, Caveat(kind, text))
     if condition and is_inactive:
         text = f"ClusterQueue {queue.name} is inactive: {condition.optional('message', Field.string, 'see its status')}"

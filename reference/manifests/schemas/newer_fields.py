@@ -173,5 +173,5 @@ def _unknown_keys(obj: Field, group: str, kind: str, checked: Mapping[str, objec
 
 def newer_field_doubt(key: Mistake) -> Caveat:
     """Return the doubt about an unknown key that may be valid."""
-    text = f"{key.subject} is a newer field or a slip in an edited copy, and is not modelled"
+    text = f"{key.subject} is a newer field or a mistake in an edited copy, and is not modelled"
     return Caveat(key.subject, text, effects=EITHER_WAY, is_about_input=True)

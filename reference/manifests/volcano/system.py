@@ -74,7 +74,7 @@ def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> Vo
     from reference.manifests.volcano.queues import limited_parent
 
     first, second = VolcanoSettings().tiers
-    text = "volcano-scheduler-configmap is not in the input: the stock configuration is assumed"
+    text = "volcano-scheduler-configmap is not in the input, so gangproof assumes Volcano's stock configuration"
     if parent := limited_parent(builder.index.of(GROUP, "Queue")):
         second = tuple(PluginSettings("capacity", hierarchy=True) if p.name == "proportion" else p for p in second)
         text += f", with hierarchical capacity because the parent queue {parent.name} has a capability"

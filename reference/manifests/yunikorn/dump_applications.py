@@ -36,7 +36,8 @@ _ENDED: Final = ("Completed", "Failed", "Expired", "Rejected")
 _REQUIRED_NODE: Final = "yunikorn.apache.org/requiredNode"
 _INCOMPLETE: Final = Caveat(
     "REST dump",
-    "selectors, taints, gang styles and timeouts are not read from a REST dump: assuming any node, Soft and 900 s",
+    "selectors, taints, gang styles and timeouts are not read from a REST dump, so gangproof assumes that pods may "
+    "use any node, and that gangs are Soft with a timeout of 900 s",
     effects=Effect.HIDES_USAGE,
 )
 

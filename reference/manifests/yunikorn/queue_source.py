@@ -63,7 +63,8 @@ def find_queues(configs: list[Field], config_maps: list[Field], diagnostics: Dia
     sources = configs + config_maps
     if not sources:
         diagnostics.add_general(
-            "no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace"
+            "the input has no queues.yaml, so gangproof assumes YuniKorn's default: "
+            "a queue without limits for each namespace"
         )
         return default_queues()
     if len(sources) > 1:

@@ -121,7 +121,10 @@ def read_queue_config(config: Field, diagnostics: Diagnostics, config_map: Field
     if not acls and (is_live or is_from_rest_api):
         acls = {ROOT: ()}
     elif not acls:
-        text = "no queue has a submitacl or adminacl, so YuniKorn rejects every application: assuming submitacl '*'"
+        text = (
+            "no queue has a submitacl or adminacl, so YuniKorn rejects every application. "
+            "This answer assumes submitacl '*'"
+        )
         diagnostics.caveats[Caveat("submitacl", text, effects=Effect.ASSUMES)] = None
     resolver = partition.get("usergroupresolver")
     if resolver:

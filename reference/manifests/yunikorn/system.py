@@ -48,7 +48,10 @@ def _configuration(builder: ClusterBuilder, pods: Sequence[Pod]) -> QueueConfig:
         given = find_queues(files.queue_files, files.queue_config_maps, diagnostics) if is_given else None
         return read_dump_queues(dump, diagnostics, given)
     if pods and not is_given:
-        text = "the input has no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace"
+        text = (
+            "the input has no queues.yaml, so gangproof assumes YuniKorn's default: "
+            "a queue without limits for each namespace"
+        )
         diagnostics.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
     return find_queues(files.queue_files, files.queue_config_maps, diagnostics)
 

@@ -95,7 +95,7 @@ def _check_names(cluster: Cluster) -> None:
 def _caveats(cluster: Cluster) -> Iterator[Caveat]:
     settings = cluster.settings.kubernetes
     if settings and not settings.is_configured and cluster.applications and cluster.system == "kubernetes":
-        text = "no KubeSchedulerConfiguration for these pods is in the input: the default profile is assumed"
+        text = "no KubeSchedulerConfiguration for these pods is in the input, so the default profile is assumed"
         yield Caveat("KubeSchedulerConfiguration", text, effects=Effect.ASSUMES)
     if settings and not settings.profile.scores_all_nodes and len(cluster.nodes) > ALWAYS_SCORED_NODES:
         text = "kube-scheduler scores only a sample of a cluster this large, so it may choose other nodes"

@@ -259,7 +259,7 @@ def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tu
 def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
     if cluster.applications and not run.state.settings.is_configured:
         assumed = "no fair sharing" if run.state.settings.pods_ready else "no fair sharing or waitForPodsReady"
-        text = f"Kueue's Configuration is not in the input: the defaults are assumed ({assumed})"
+        text = f"Kueue's Configuration is not in the input, so the defaults are assumed ({assumed})"
         yield Caveat("kueue-manager-config", text, effects=Effect.ASSUMES)
     for loop in run.loops.values():
         yield Caveat.of(

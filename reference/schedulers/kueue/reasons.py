@@ -91,7 +91,7 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
         if holders := [each for each in run.state.holding(limit, key) if each.usage[key]]:
             details["holder"] = holders[0].name
             parts += [
-                f"held by {sample([each.name for each in holders], 3)}",
+                f"that quota is held by {sample([each.name for each in holders], 3)}",
                 _why_no_victims(workload, holders, run.state.settings.changes),
             ]
     if found.passed_over:

@@ -90,8 +90,9 @@ def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | st
 def exceeded(opening: str, shortage: Shortage, code: ReasonCode, system: str = "") -> Reason:
     """Return ``opening`` followed by the queue and the figures of ``shortage``."""
     total, limit = (show(shortage.resource, amount) for amount in (shortage.needed, shortage.limit))
+    figures = f"the queue would use {total} {resource_name(shortage.resource, system)}, and its limit is {limit}"
     return Reason(
-        f"{opening} queue {shortage.queue}: {resource_name(shortage.resource, system)} {total} > {limit}",
+        f"{opening} queue {shortage.queue}: {figures}",
         code,
         queue=shortage.queue,
         resource=shortage.resource,

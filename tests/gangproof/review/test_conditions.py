@@ -68,7 +68,7 @@ def test_a_review_leads_with_a_gang_that_is_on_hold_or_undecided(more, tmp_path)
     found = review(written(tmp_path / "cluster.json", [host("n1", 4), pod("late", "Job", **more)]), system="kubernetes")
     assert [each.gangs for each in open_questions(found, problems(found))] == [("default/late",)]
     assert "default/late" in review_text(found).split("\n\n")[1]
-    assert "no problem found" not in (review_text(found) + render(found)).lower()
+    assert "found no problem" not in (review_text(found) + render(found)).lower()
 
 
 def group(name, pods, priority=0, nodes=()):

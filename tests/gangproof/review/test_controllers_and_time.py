@@ -620,7 +620,7 @@ def test_pods_that_do_not_exist_take_no_share_from_another_queue(tmp_path):
 def test_a_deadline_that_lets_no_gang_start_is_not_awaited(tmp_path):
     objects = [node(2), pytorch("big", 3, 2), job("j", 1, activeDeadlineSeconds=60)]
     found = review(written(tmp_path / "cluster.json", objects))
-    forever, failing = found.checks[3].result.summary.split("; ")
+    forever, failing = found.checks[3].result.summary.split(", and ")
     assert forever.startswith("default/big can wait forever")
     assert failing.startswith("default/j can time out")
     assert "deadline (60 s)" in diagnoses(found)["j"].advice

@@ -106,5 +106,5 @@ def test_later_releases_take_the_quota_back(tmp_path, release, outlook):
 @pytest.mark.extended
 def test_the_fix_deletes_the_job_because_its_workload_would_return(tmp_path):
     text = " ".join(str(gangproof.review_cluster(cluster(tmp_path), fixes=tmp_path / "fixes")).split())
-    assert "Delete the invalid RayJob default/r. Verified" in text
+    assert "Delete the invalid RayJob default/r. - Verified" in text
     assert "Delete Workload" not in text

@@ -60,7 +60,7 @@ def test_it_blocks_admission_until_all_admitted_pods_run(tmp_path, mode, room):
 def test_a_review_says_that_kueue_admits_a_job_which_runs_pod_by_pod(tmp_path):
     reviewed = gangproof.review_cluster(cluster(tmp_path, 2, shrinking_job("NonIndexed")))
     text = " ".join(review_text(reviewed.review).split())
-    assert "no problem found" in text
+    assert "found no problem" in text
     assert "That leaves out default/j, which Kueue admits" in text
     assert "That leaves out default/j, which Kueue admits" in render(reviewed.review)
 

@@ -144,7 +144,7 @@ def test_a_cluster_where_nothing_waits() -> None:
     found = build(Subject(cluster(applications=()), "idle"))
     assert [check.outcome for check in found.checks] == [Outcome.HOLDS] * 4
     assert found.decided
-    assert "No problem found" in render(found)
+    assert "found no problem" in render(found)
 
 
 @pytest.mark.extended

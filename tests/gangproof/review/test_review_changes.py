@@ -59,7 +59,7 @@ def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: l
     [
         ([BEFORE, AFTER], 1, "3 regressions"),
         ([AFTER, BEFORE], 0, "0 regressions"),
-        ([AFTER, AFTER], 0, "0 effects"),
+        ([AFTER, AFTER], 0, "no effect"),
         ([AFTER], 2, "needs two whole inputs"),
     ],
 )

@@ -51,7 +51,7 @@ def test_capacity_stands_in_for_allocatable(load_objects: Callable[..., LoadResu
 def test_a_node_without_a_number_of_pods_is_remarked(load_objects: Callable[..., LoadResult]) -> None:
     result = load_objects(node(pods=None), node("n2", pods=None), gang())
     assert "pods" not in result.cluster.nodes[0].capacity
-    [remark] = [w for w in result.warnings if "does not limit pods" in w.message]
+    [remark] = [w for w in result.warnings if "does not limit its number of pods" in w.message]
     assert remark.message.endswith("(and 1 more like this)")
 
 

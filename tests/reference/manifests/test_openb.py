@@ -102,7 +102,7 @@ def test_a_directory_of_alternatives(write: Write, tmp_path: Path) -> None:
     result = load(tmp_path)
     assert [Path(s).name for s in result.sources] == ["openb_node_list_gpu_node.csv", "openb_pod_list_default.csv"]
     assert result.cluster.nodes[2].labels == {"gpu-model": "T4"}
-    assert len([w for w in result.warnings if "using this list" in w.message]) == 2
+    assert len([w for w in result.warnings if "uses this list" in w.message]) == 2
     named = load([tmp_path, tmp_path / "openb_pod_list_gpuspec33.csv.gz"])
     assert sum(a.members for a in named.cluster.applications) == 9
 

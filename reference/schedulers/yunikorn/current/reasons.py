@@ -72,7 +72,7 @@ def _why_no_quota(
                 if needed - held.total() > limit:
                     return reason
                 holders = [holder for holder, _ in held.most_common()]
-                text = f"{reason}, held by placeholders of {sample(holders)}"
+                text = clauses(reason, f"part of that quota is held by placeholders of {sample(holders)}")
                 return reworded(reason, text, ReasonCode.QUOTA_HELD, holder=holders[0])
     return None
 

@@ -56,7 +56,7 @@ def test_a_job_of_the_user_that_no_longer_starts_is_named(tmp_path):
     before, after = ([*made.kueue_teams(quota), *made.gpu_nodes()] for quota in (8, 4))
     judge = Judge(Source.read([str(saved(tmp_path, before))]))
     jobs = judge.manifests((Drawer(judge, seed=0).largest_gangs[0],))
-    assert effect(tmp_path, before, after, jobs).stopped[0] == "speech/drawn-1"
+    assert effect(tmp_path, before, after, jobs).stopped[0] == "speech/sample-1"
 
 
 def overruled_shares():

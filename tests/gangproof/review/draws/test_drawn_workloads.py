@@ -108,7 +108,7 @@ def test_undecided_draws_are_no_evidence_for_a_setting(tmp_path):
     result = gangproof.review_cluster(saved(tmp_path, FLAWED["memory without a LocalQueue"][1]), draws=FEW)
     setting, text = result.draws.breaking.settings.found, " ".join(str(result).split())
     assert 0 < setting.undecided < FEW
-    assert "This setting may remove it" in text
+    assert "This setting may remove the flaw" in text
     assert f"in none of {FEW - setting.undecided} workload" in text
 
 
@@ -129,7 +129,7 @@ def test_the_gangs_of_the_input_are_set_aside_and_their_shapes_are_drawn():
     example = ROOT / "examples" / "stuck-gangs"
     own, result = gangproof.review_cluster(example), gangproof.review_cluster(example, draws=FEW)
     assert result["no_deadlock"].result == own["no_deadlock"].result
-    assert {gang.name for gang in result.draws.breaking.gangs} == {"drawn-1", "drawn-2"}
+    assert {gang.name for gang in result.draws.breaking.gangs} == {"sample-1", "sample-2"}
     assert "shapes" in gangproof.review_cluster(ROOT / "examples" / "kueue-cohort", draws=FEW).draws.kind
 
 
@@ -235,7 +235,7 @@ def test_a_side_of_a_comparison_without_gangs_holds_nothing(tmp_path):
 def test_a_change_that_lets_a_workload_break_the_configuration_is_a_regression(before, after, tmp_path):
     good, bad = saved(tmp_path, before, "good"), saved(tmp_path, after, "bad")
     worse = gangproof.review_cluster(good, bad, require_pair=True, draws=FEW)
-    assert (worse.exit_status, "drawn-1" in worse.markdown()) == (1, True)
+    assert (worse.exit_status, "sample-1" in worse.markdown()) == (1, True)
     assert gangproof.review_cluster(bad, good, require_pair=True, draws=FEW).exit_status == 0
 
 
@@ -255,7 +255,7 @@ def test_the_page_and_the_notebook_have_the_answer_of_the_terminal(tmp_path):
         (["{queues}"], "no Node"),
         (["{all}", "--draws", "-1"], "--draws"),
         (["{nodes}", "--draws", "5"], "no scheduler"),
-        (["{examples}/raycluster", "--draws", "5"], "drawn only for"),
+        (["{examples}/raycluster", "--draws", "5"], "exist only for"),
         (["{examples}/stuck-gangs", "--workload", "jobs"], "--draws"),
         (["{all}", "--workload", "."], "not empty"),
     ],

@@ -117,17 +117,17 @@ def test_a_demand_beside_a_cluster_is_the_same_as_in_one_file(tmp_path: Path) ->
 
 
 BAD: list[tuple[str, tuple[str, ...], Any, str, str]] = [
-    (KUBERAY, ("spec", "workerGroupSpecs", "0", "maxReplicas"), 0, "spec.workerGroupSpecs[0].maxReplicas", "found 0, expected a whole number, at least minReplicas (1)"),
+    (KUBERAY, ("spec", "workerGroupSpecs", "0", "maxReplicas"), 0, "spec.workerGroupSpecs[0].maxReplicas", ("found 0, expected a whole number, " "at least minReplicas (1)")),
     (KUBERAY, ("spec", "workerGroupSpecs", "1", "groupName"), "a", "spec.workerGroupSpecs[1].groupName", "found the group 'a' a second time"),
     (KUBERAY, ("spec", "workerGroupSpecs", "0", "numOfHosts"), 0, "spec.workerGroupSpecs[0].numOfHosts", "found 0"),
-    (KUBERAY, ("spec", "workerGroupSpecs", "0", "template"), None, "spec.workerGroupSpecs[0].template", "required field is missing (expected a pod template"),
-    (KUBERAY, ("spec", "headGroupSpec"), None, "spec.headGroupSpec", "required field is missing (expected the head's group"),
+    (KUBERAY, ("spec", "workerGroupSpecs", "0", "template"), None, "spec.workerGroupSpecs[0].template", ("required field is missing (expected a pod " "template")),
+    (KUBERAY, ("spec", "headGroupSpec"), None, "spec.headGroupSpec", ("required field is missing (expected the head's " "group")),
     (KUBERAY, ("spec", "headGroupSpec", "template", "spec", "containers"), [], "spec.headGroupSpec.template.spec.containers", "expected at least one container"),
-    (KUBERAY, ("spec", "headGroupSpec", "rayStartParams", "num-cpus"), "many", 'spec.headGroupSpec.rayStartParams.num-cpus', "found 'many', expected a quantity"),
-    (KUBERAY, ("spec", "workerGroupSpecs", "1", "rayStartParams", "labels"), "zone", "rayStartParams.labels", "found 'zone', expected labels such as"),
+    (KUBERAY, ("spec", "headGroupSpec", "rayStartParams", "num-cpus"), "many", 'spec.headGroupSpec.rayStartParams.num-cpus', ("found 'many', " "expected a quantity")),
+    (KUBERAY, ("spec", "workerGroupSpecs", "1", "rayStartParams", "labels"), "zone", "rayStartParams.labels", ("found 'zone', " "expected labels such as")),
     (KUBERAY, ("spec", "workerGroupSpecs", "1", "rayStartParams", "resources"), "{", "rayStartParams.resources", "invalid JSON"),
     (KUBERAY, ("spec",), None, "spec", "required field is missing (expected the cluster's spec"),
-    (LAUNCHER, ("head_node_type",), "none", "head_node_type", "found 'none', expected one of available_node_types (head, small, big)"),
+    (LAUNCHER, ("head_node_type",), "none", "head_node_type", ("found 'none', expected one of available_node_types (head, small, " "big)")),
     (LAUNCHER, ("available_node_types", "big", "resources", "CPU"), "64", "available_node_types.big.resources.CPU", "found '64', expected 0 or more"),
     (LAUNCHER, ("available_node_types", "big", "max_workers"), -1, "available_node_types.big.max_workers", "at least min_workers (0)"),
     (LAUNCHER, ("available_node_types", "small", "min_workers"), 1.5, "available_node_types.small.min_workers", "found 1.5"),
@@ -209,7 +209,7 @@ def test_the_example(capsys: pytest.CaptureFixture[str]) -> None:
     assert told["to_launch"] == {"gpu": 2}
     assert told["infeasible_gangs"] == ["huge:STRICT_PACK"]
     assert [w.split(": ", 1)[1] for w in told["warnings"]] == [
-        "spec.autoscalerOptions.upscalingMode: ignoring these fields of autoscalerOptions: upscalingMode",
+        "spec.autoscalerOptions.upscalingMode: gangproof ignores these fields of autoscalerOptions: upscalingMode",
         "items[0]: skipping a Kubernetes Node: Ray's autoscaler uses only its node types (and 1 more like this)",
     ]
 

@@ -113,10 +113,10 @@ FIVE = gang("x", "root.a", 5, unit=1000)
 REASONS = {
     "ask larger than quota": (
         cluster((99000,), tree(leaf("root.a", 4500)), FIVE), {},
-        "rejected: ask larger than the quota of queue root.a: vcore 5 > 4.5"),
+        "rejected: ask larger than the quota of queue root.a: the queue would use 5 vcore, and its limit is 4.5"),
     "ask larger than the quota above": (
         cluster((99000,), tree(leaf("root.a"), quota=4000), FIVE), {},
-        "rejected: ask larger than the quota of queue root: vcore 5 > 4"),
+        "rejected: ask larger than the quota of queue root: the queue would use 5 vcore, and its limit is 4"),
     "fair": (
         cluster((99000,), tree(leaf("root.a", policy=SortPolicy.FAIR)), FIVE), {},
         "rejected: queue root.a has sort policy FAIR, which cannot keep gangs whole"),
@@ -127,11 +127,13 @@ REASONS = {
         cluster((99000,), tree(leaf("root.a"), leaf("root.b"), quota=8000),
                 gang("y", "root.b", 5, unit=1000), gang("x", "root.a", 5, unit=1000, submitted=1)),
         {"gate": "none"},
-        "placeholder timeout: 4 of 5 reserved; one more pod of g0 exceeds the quota of queue root: vcore 9 > 8"),
+        ("placeholder timeout: 4 of 5 reserved; one more pod of g0 exceeds the quota of queue root: "
+         "the queue would use 9 vcore, and its limit is 8")),
     "gate": (
         cluster((99000,), tree(leaf("root.a", 8000)), gang("w", "root.a", 4, unit=1000), replace(FIVE, submitted=1)),
         {},
-        "cannot start: the whole gang does not fit the free quota of queue root.a: vcore 9 > 8"),
+        ("cannot start: the whole gang does not fit the free quota of queue root.a: "
+         "the queue would use 9 vcore, and its limit is 8")),
     "maxapplications": (
         cluster((99000,), tree(leaf("root.a"), most=1), gang("w", "root.a", 1), replace(FIVE, submitted=1)), {},
         "cannot start: queue root runs 1 gangs, maxapplications is 1"),

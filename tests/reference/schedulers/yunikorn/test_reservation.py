@@ -66,7 +66,7 @@ def test_ask_beyond_quota_is_rejected(queues: object, accepted: bool) -> None:
     assert record.after is (S.NEW if accepted else S.REJECTED)
     assert (record.outcome is Outcome.REJECTED) == (not accepted)
     if not accepted:
-        assert "vcore 0.003 > 0.002" in record.reason
+        assert "the queue would use 0.003 vcore, and its limit is 0.002" in record.reason
 
 
 @rule("Y5")

@@ -22,7 +22,7 @@
   - {apiVersion: batch.volcano.sh/v1alpha1, kind: Job, metadata: {name: j, namespace: ns}, spec: {queue: q,
       tasks: [{replicas: 2, template: *one}], ttlSecondsAfterFinished: 5}}
   gangs: {ns/j: "root.q; default0 2 x 1000"}
-  warns: ["assuming that 'q' has no limits"]
+  warns: ["assumes that queue 'q' has no limits"]
 - id: volcano job with partitions
   objects:
   - &spines {kind: List, items: [
@@ -116,7 +116,7 @@
       spec: {containers: [{resources: {requests: {cpu: 1, nvidia.com/gpu: 1}}}]}}}}
   gangs: {ns/j: "root.a_b; main 1/3 x 1000 near? rack"}
   queues: {root: "weight 1", root.a_b: "max 6000 0; deserved 6000; weight 500"}
-  warns: ["the ResourceFlavor 'f' is not given",
+  warns: ["the ResourceFlavor 'f' is not in the input",
     "queue root.a_b has no quota of nvidia.com/gpu",
     "counts as one domain"]
 - id: kueue slices and pod sets that go together
@@ -308,7 +308,7 @@
   - {kind: Pod, metadata: {name: k3, namespace: ns, annotations: {pod-group-name: g},
       labels: {kai.scheduler/subgroup-name: prefill}}, spec: *kai}
   gangs: {ns/g: "root.q; leader 1 x 1000, workers 1/2 x 1000, prefill 1 x 1000; near? zone; decode = 2 of leader workers near zone rack"}
-  warns: ["assuming that 'q' has no limits"]
+  warns: ["assumes that queue 'q' has no limits"]
 - id: KAI gang that runs, and one with too few pods in a subgroup
   objects:
   - {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: q}, spec: {}}
