@@ -58,8 +58,6 @@ def doubt_from(caveat: Caveat, text: str = "") -> Diagnostic:
     )
 
 
-def kind_of(doubt: str) -> Hashable:
-    """Return what the doubts of one kind have in common. A plain text, such as a search's limit, is its own kind."""
-    if not isinstance(doubt, Diagnostic):
-        return doubt
+def kind_of(doubt: Diagnostic) -> Hashable:
+    """Return what the doubts of one kind have in common."""
     return doubt.code, doubt.details.get("subject"), doubt.details.get("effects")

@@ -109,7 +109,7 @@ class Result:
     @classmethod
     def unknown(cls, question: Question, doubt: Diagnostic, *, caveats: tuple[Caveat, ...] = ()) -> Result:
         """Return an UNKNOWN result."""
-        return cls(question, Verdict.UNKNOWN, doubt, caveats=caveats, doubt=doubt)
+        return cls(question, Verdict.UNKNOWN, doubt.message, caveats=caveats, doubt=doubt)
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

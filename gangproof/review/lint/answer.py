@@ -7,7 +7,7 @@ from gangproof.output.answer import Answer, Json
 from gangproof.output.document import Block, Headline, Section
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each, texts
 from gangproof.output.rows import Row
-from gangproof.placements.wording.placement import VALIDATION_KEY
+from gangproof.placements.wording.placement import VALIDATION_KEY, validation_line
 from gangproof.review.lint.rules import SOURCES, Finding
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.display_names import DisplayNames
@@ -62,6 +62,7 @@ class Linted(Answer):
         if not self.findings:
             yield Headline("Lint has no findings.")
             yield "Lint looks only for known mistakes. To check whether gangs can deadlock, run gangproof review."
+            yield validation_line(self.has_unapplied_manifests)
             return
         yield Headline(f"Lint has {counted(len(self.findings), 'finding')}.")
         for finding in self.findings:

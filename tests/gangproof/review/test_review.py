@@ -152,7 +152,7 @@ def test_a_caveat_of_the_input_is_on_every_verdict() -> None:
     found = build(Subject(cluster(caveats=(Caveat("claims", "unseen-claim", "gang-0"),)), ""))
     assert all(check["caveats"][-1]["gang"] == "gang-0" for check in review_json(found)["checks"])
     assert "unseen-claim" in review_text(found)
-    assert render(found).count("Caveat for gang-0: unseen-claim") == len(found.checks) + 1  # also in the summary
+    assert render(found).count("Note on gang-0: unseen-claim") == len(found.checks) + 1  # also in the summary
 
 
 @settings(max_examples=example_count(40))

@@ -17,6 +17,7 @@ from reference.errors import InputError
 from reference.manifests.fields import NOT_MODELLED
 from reference.manifests.known_kinds import known_kinds
 from reference.manifests.schemas.table import table, versions_of
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.review_objects import obj, written
 from tests.helpers.reference.upstream_schemas import read_folder
 
@@ -465,7 +466,8 @@ def test_an_answer_about_a_new_ray_cluster_says_that_validation_is_left_out(tmp_
         (tmp_path / "cluster.json").write_text(json.dumps(manifest))
         answer = command(tmp_path)
         assert answer.exit_status == 0
-        assert ("dry run" in str(answer)) is is_new
+        options = {"verbose": True} if command in (gangproof.explain_pending, gangproof.review_cluster) else {}
+        assert ("dry run" in " ".join(printed(answer, **options).split())) is is_new
         assert f'"has_unapplied_manifests": {json.dumps(is_new)}' in json.dumps(gangproof.to_json(answer))
 
 
@@ -501,7 +503,8 @@ def test_schedule_is_unknown_for_an_unquoted_fraction_that_the_api_server_refuse
 def test_only_an_answer_about_new_manifests_says_that_validation_is_left_out(tmp_path: Path, command: Any) -> None:
     for manifest, is_new in ((job(), True), (stored(job()), False)):
         answer = command(written(tmp_path / f"{is_new}.json", [NODE, manifest]))
-        assert ("dry run" in str(answer)) is is_new
+        options = {"verbose": True} if command in (gangproof.explain_pending, gangproof.review_cluster) else {}
+        assert ("dry run" in " ".join(printed(answer, **options).split())) is is_new
         assert f'"has_unapplied_manifests": {json.dumps(is_new)}' in json.dumps(gangproof.to_json(answer))
 
 

@@ -109,7 +109,7 @@ def test_undecided_draws_are_no_evidence_for_a_setting(tmp_path):
     setting, text = result.draws.breaking.settings.found, " ".join(str(result).split())
     assert 0 < setting.undecided < FEW
     assert "This setting may remove the flaw" in text
-    assert f"in none of {FEW - setting.undecided} workload" in text
+    assert f"in none of {FEW - setting.undecided} new random workload" in text
 
 
 def test_a_milder_flaw_does_not_decide_whether_a_workload_deadlocks():

@@ -165,7 +165,7 @@ def test_a_fix_whose_steps_cannot_be_followed_is_only_likely(tmp_path, monkeypat
     for text in (describe(fix), (folder / "README.txt").read_text()):
         assert "Not proved" in text
         assert "Verified" not in text
-        assert "no gang is worse off" not in text
+        assert "No gang is worse off" not in text
     (written,) = fixes_json(found)
     assert written["alternatives"] == []
     assert written["likely_alternatives"][0]["orders_tried"] == fix.orders_tried > 0
