@@ -15,17 +15,18 @@ from gangproof.output.text import to_text
 @click.command("mutants")
 @click.argument("spec", required=False)
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--generated", is_flag=True, help="Generate the mutants from the source of SPEC.")
-@click.option("--scopes", is_flag=True, help="With --generated, also try each scope that SPEC declares.")
-@single_option("--mutant", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
+@click.option("--generated", is_flag=True, help="Let gangproof make the mutants from the source of SPEC.")
+@click.option("--scopes", is_flag=True, help="With --generated, also try each configuration that SPEC declares.")
+@single_option("--mutant", metavar="NAME", help="Run only the mutants of this name, and show their runs.")
 @click.option("--reports", "reported", is_flag=True, help="Run only the mutants that reproduce reported bugs.")
 @click.option("--list", "only_list", is_flag=True, help="List the mutants without running them.")
 @click.option("--workers", type=Count(1, 256), help="Number of processes.  [default: one per core]")
 @click.option(
     "--time-limit",
     type=Seconds(),
-    help="Time limit in seconds: of each check, or with --generated of all. A mutant that exceeds it is undecided.",
+    help="Seconds for each check, or with --generated for all. A mutant that needs longer is undecided.",
 )
+@click.option("--verbose", is_flag=True, help="With --generated, show the run of every mutant that survives.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
@@ -33,21 +34,23 @@ def command(
     parameters: tuple[str, ...],
     generated: bool,
     only_list: bool,
+    verbose: bool,
     as_json: bool,
     reports: Reports,
     **options: Any,
 ) -> int:
-    """Check that the properties of SPEC, or of every bundled spec, catch injected faults.
+    """Test the properties of SPEC, by checking that they catch deliberate mistakes.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Without SPEC, all bundled specs are tested. A mutant is
+    a copy of SPEC with one mistake.
 
-    With --generated, each mutant drops a guard or a write of SPEC, changes a comparison or a constant, or confuses two
-    variables or helpers. A mutant survives if it has other runs than SPEC, and no property fails. It shows what your
-    properties leave unchecked.
+    With --generated, gangproof makes the mutants. Each drops a guard or a write, changes a comparison or a constant,
+    or confuses two variables or helpers. A mutant survives if it behaves differently from SPEC, but no property fails.
+    It shows what your properties leave unchecked.
 
-    Otherwise the mutants are those that the file lists in MUTANTS. Such a mutant is caught if the property that it
-    names holds without the fault and is violated with it. A mutant that reproduces a reported bug may violate only the
-    properties that it lists.
+    Otherwise the mutants are those that the file lists in MUTANTS. Each names a property, which must hold without the
+    mistake and be violated with it. A mutant that reproduces a reported bug may violate only the properties that it
+    lists.
 
     Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
@@ -56,7 +59,7 @@ def command(
     if generated:
         if spec is None or only_list or options["mutant"] or options["reported"]:
             raise click.UsageError("--generated needs SPEC, and cannot be combined with --list, --mutant or --reports")
-        return _generated(spec, parameters, as_json, reports, options)
+        return _generated(spec, parameters, as_json, reports, options, verbose=verbose)
     if parameters:
         raise click.UsageError(f"{parameters[0]} needs --generated; a listed mutant has its own parameters")
     if only_list:
@@ -73,7 +76,9 @@ def command(
     return result.exit_status
 
 
-def _generated(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, options: dict[str, Any]) -> int:
+def _generated(
+    spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, options: dict[str, Any], *, verbose: bool
+) -> int:
     from gangproof.designs.specs import Instance
 
     result = gangproof.mutants(
@@ -83,6 +88,6 @@ def _generated(spec: str, parameters: tuple[str, ...], as_json: bool, reports: R
         workers=options["workers"],
         time_limit=options["time_limit"],
     )
-    print_result(result, as_json)
+    print_result(result, as_json, verbose=verbose)
     reports.write(lambda: of_generated_mutants(result))
     return result.exit_status

@@ -9,7 +9,7 @@ from typing import TypedDict
 
 from gangproof.designs.specs import Spec, current_machine, machine
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Code
+from gangproof.output.document import Block, Code, Hint
 from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.diagnostic import DiagnosticJson, diagnostics_json
 from gangproof.runtime.errors import UsageError
@@ -19,6 +19,11 @@ from model.results.json_types.common import SpecJson
 from model.results.trace import Trace
 from model.results.verdict import PropertyVerdict
 from specs._support.subjects import subject_of
+
+_LEGEND = (
+    "A sort is a kind of thing, such as gangs or nodes. An action can happen when all its `require` lines are true, "
+    "and then makes its assignments. A property marked `always` must be true in every state"
+)
 
 
 class DeclarationJson(TypedDict):
@@ -69,8 +74,9 @@ class Shown(Answer, Listing):
     json_format = Json("show", show_answer)
 
     def document(self) -> Iterator[Block]:
-        """Yield the listing."""
+        """Yield the listing, and how to read it."""
         yield Code(self.text())
+        yield Hint(command=_LEGEND)
 
     def __repr__(self) -> str:
         return str(self)

@@ -139,12 +139,12 @@ def _holding(verdict: Verdict) -> list[str]:
     if verdict.scopes:
         where = f" in the {in_sets(len(verdict.scopes))} that the spec declares"
     else:
-        sizes = _sizes(verdict)
+        sizes = sizes_text(verdict)
         where = f" for the configuration {sizes}" if sizes else ""
     return [holds + where, _states_text(verdict), _not_everywhere(verdict)]
 
 
-def _sizes(verdict: Verdict, without: Container[str] = ()) -> str:
+def sizes_text(verdict: Verdict, without: Container[str] = ()) -> str:
     """The parameters that are numbers or lists, as on a command line."""
     parameters = verdict.parameters.items()
     return format_values(
@@ -155,7 +155,7 @@ def _sizes(verdict: Verdict, without: Container[str] = ()) -> str:
 def _states_text(verdict: Verdict) -> str:
     count = verdict.coverage.distinct_states
     states = "the only state" if count == 1 else f"all {count:,} states"
-    up_to = f", up to symmetry of {verdict.coverage.symmetry}" if verdict.coverage.symmetry else ""
+    up_to = ", counting those as one that differ only in names" if verdict.coverage.symmetry else ""
     return f"The check covered {states} that the system can reach{up_to}"
 
 
@@ -164,7 +164,7 @@ def _in_ranges(covered: Covered) -> str:
 
 
 def _unchanged_text(verdict: Verdict, ranges: Container[str]) -> str:
-    sizes = _sizes(verdict, without=ranges)
+    sizes = sizes_text(verdict, without=ranges)
     return f"The other parameters are {sizes}" if sizes else ""
 
 
@@ -190,7 +190,7 @@ def _holding_in_draws(verdict: Verdict, draws: Draws, holds: str) -> list[str]:
 
 def _in_small_values(verdict: Verdict, small: SmallValues) -> str:
     """The sets in which every value was tried, with the parameters that have stayed the same in them."""
-    sizes = _sizes(verdict, without={*small.ranges, *small.derived, *small.fixed})
+    sizes = sizes_text(verdict, without={*small.ranges, *small.derived, *small.fixed})
     kept = " ".join(filter(None, [sizes, format_values(small.fixed)]))
     return f"{small.extent}, with {kept}" if kept else small.extent
 
@@ -303,7 +303,7 @@ def remarks(verdict: Verdict) -> Iterator[Block]:
         yield from _remarks_on_stuck_sets(verdict)
         if verdict.assumption and verdict.outcome is Outcome.HOLDS:
             yield advice_on_rule(verdict.scopes[0].machine)
-    elif verdict.outcome is Outcome.HOLDS and (_sizes(verdict) or verdict.background.unchecked_scopes):
+    elif verdict.outcome is Outcome.HOLDS and (sizes_text(verdict) or verdict.background.unchecked_scopes):
         yield advice_on_draws("Other configurations were not checked")
     if verdict.outcome is Outcome.UNKNOWN and verdict.coverage.stop_reason in _LIMITS:
         yield _advice_on_limit(_LIMITS[verdict.coverage.stop_reason])

@@ -61,7 +61,7 @@ class _Diagram:
         over = ",".join(sorted((from_, to), key=lambda p: int(p[1:]))) if from_ != to else from_
         words = [f"{cell}: {show(old)} → {show(new)}" for cell, (old, new) in changed.items()]
         if step.fault is not None:
-            words.append(f"FAULT: {step.fault}")
+            words.append(f"ERROR: {step.fault}")
         arrow = "->>" if step.fault is None else "-x"
         return [
             f"{from_}{arrow}{to}: {_text(self._call(step))}",

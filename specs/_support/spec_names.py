@@ -11,6 +11,7 @@ The registry lists the bundled specs in SHIPPED. Those in SOURCE_DESIGNS have a 
 
 from __future__ import annotations
 
+import difflib
 import os
 import shlex
 from dataclasses import dataclass
@@ -81,9 +82,11 @@ def _advice_on_name(spec: str) -> str:
     if spelled in SHIPPED:
         return f"write {spelled}"
     if name in SOURCE_DESIGNS and edition in ("design", *editions(spec_function(name))):
-        return f"an edition is a parameter, as in gangproof check {name} edition={edition}"
+        return f"choose the version with a parameter, as in gangproof check {name} edition={edition}"
     if os.path.isfile(f"{spec}.py"):  # noqa: PTH113 - never raises
         return f"write {spec}.py"
+    if close := difflib.get_close_matches(spelled, SHIPPED, n=1, cutoff=0.8):
+        return f"did you mean {close[0]}?"
     expected = f"expected one of {', '.join(SHIPPED)}, FILE.py:FUNCTION, or PACKAGE.MODULE:FUNCTION"
     if os.path.exists(spec):  # noqa: PTH110 - as above
         return f"{expected}. For a cluster, run gangproof review {shlex.quote(spec)}"

@@ -38,12 +38,13 @@ from gangproof.designs.check.properties import (
     others_in_brief,
     others_without_run,
 )
-from gangproof.designs.verdict_text import doubt_in_headline, draws_statistics, remarks, told_violation
+from gangproof.designs.verdict_text import doubt_in_headline, draws_statistics, remarks, sizes_text, told_violation
 from gangproof.output.document import Block, Code, Hint, Lines, Section, Table
 from model.results.display.runs import run_of
 from model.results.doubts import ResultCode
 from model.results.leading import traced_violations
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
+from model.results.wording import format_values
 
 
 def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_repeated_last: bool) -> Iterator[Block]:
@@ -145,7 +146,9 @@ def _scope_table(verdict: Verdict) -> Table:
         # A scope is VACUOUS if it leaves a part of the spec unused. That is no fault if another scope uses the part.
         is_made_up_for = part.verdict.outcome is Outcome.VACUOUS and verdict.outcome is not Outcome.VACUOUS
         word = "no violation" if is_made_up_for else part.verdict.outcome.value
-        rows.append((part.scope.name, word, f"{part.verdict.coverage.distinct_states:,}", part.scope.doc))
+        values = format_values(part.scope.parameters) or sizes_text(part.verdict)
+        about = f"{part.scope.doc} ({values})" if values else part.scope.doc
+        rows.append((part.scope.name, word, f"{part.verdict.coverage.distinct_states:,}", about))
     return Table(("configuration", "verdict", "states", "what it tests"), rows)
 
 

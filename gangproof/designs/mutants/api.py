@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable
 from typing import Any, Literal, overload
 
@@ -12,6 +11,7 @@ from gangproof.designs.spec_functions import needs_a_function
 from gangproof.designs.specs import FixedParametersError, Instance, Spec, machine
 from gangproof.runtime.arguments import with_checked_limits
 from gangproof.runtime.errors import UsageError
+from gangproof.runtime.parallel import allowed_cpus
 from gangproof.runtime.progress import counting, shows_progress
 from model.language import Machine
 from specs._support.own_mutants import load_mutants
@@ -137,7 +137,7 @@ def mutants(
         )
     chosen = list_mutants(spec, mutant=mutant, reported=reported)
     trials = {}
-    workers = workers or os.cpu_count() or 1
+    workers = workers or allowed_cpus()
     if callable(spec):
         running = run_in_process(spec.__name__, list(chosen.values()), time_limit, workers)
     else:

@@ -38,7 +38,7 @@ class Manifests:
         of = f" for {self.property}" if self.property else ""
         if self.directory is None:
             return f"No manifests were written{of}. {self.summary}"
-        return f"Wrote manifests{of}; {self.directory / 'README.md'} says how to apply them.\n{self.summary}"
+        return f"Wrote manifests{of}. {self.directory / 'README.md'} says how to apply them.\n{self.summary}"
 
     def to_json(self) -> ManifestsJson:
         """The same as JSON."""

@@ -83,7 +83,7 @@ class Trial(NamedTuple):
 
 
 def tried(cluster: Cluster, plan: Plan, budget: Budget) -> Trial:
-    """Return whether some run of the reference scheduler ends in the plan's fault."""
+    """Return whether some run of gangproof's model of the scheduler ends in the plan's fault."""
     if plan.fault is None:
         text = "Only waiting gangs and evictions are compared, and they do not show this violation"
         return Trial("unknown", f"{_UNKNOWN}. {text}. The files have the run's objects, but not its timing.")
@@ -106,12 +106,12 @@ def tried(cluster: Cluster, plan: Plan, budget: Budget) -> Trial:
         return Trial("unknown", f"{_UNKNOWN}: {doubt}. In the spec, {fault}.")
     if not same:
         instead = planned.symptoms(end).text(plan.run.minimum)
-        text = f"The fault does NOT appear in any run of the reference scheduler. In the spec, {fault}."
-        return Trial("not_reproduced", f"{text} In the reference scheduler's likeliest run, {instead}.")
+        text = f"The fault does NOT appear in any run of gangproof's model of the scheduler. In the spec, {fault}."
+        return Trial("not_reproduced", f"{text} In the model's likeliest run, {instead}.")
     if next(iter(ends)):
         runs = "the likeliest run" if limit or False in ends else "every run"
-        return Trial("reproduced", f"The same fault appears in {runs} of the reference scheduler: {fault}.")
-    text = f"The same fault appears in some runs of the reference scheduler: {fault}."
+        return Trial("reproduced", f"The same fault appears in {runs} of gangproof's model of the scheduler: {fault}.")
+    text = f"The same fault appears in some runs of gangproof's model of the scheduler: {fault}."
     text += " It depends on a race or a tie, which a real cluster may rarely hit."
     return Trial("reproduced", text, any(each.event is Event.BIND for each in same.path()[1]))
 

@@ -29,14 +29,18 @@ def symmetry_of(machine: Machine) -> Symmetry:
     if not sorts:
         names = ", ".join(s.__name__ for s in machine.sorts) or "it has no sorts"
         at = next((declared.at for declared in machine.sorts.values()), machine.variables[0].at)
-        raise SpecError(f"{machine.name} declares no sort symmetric=True ({names}): there is nothing to reduce", at)
+        raise SpecError(
+            f"--symmetry needs elements that are interchangeable, but {machine.name} declares none ({names}). "
+            "Check without --symmetry, or add symmetric=True to an m.sort",
+            at,
+        )
     _check(machine, sorts)
     classes = [c for s in sorts for c in _classes(machine, s)]
     if not classes:
         raise SpecError(
             f"{machine.name} has no two elements to exchange: "
             + "; ".join(_why_none(machine, s) for s in sorts)
-            + ". There is nothing to reduce",
+            + ". Check without --symmetry",
             machine.sorts[sorts[0]].at,
         )
     return _arranged(machine, classes)

@@ -13,16 +13,18 @@ from model.parameters.family.sizes import MappingLine, VariableLine
 
 _LEAVE_FIXED: Final = "That file is a bundled spec, so this parameter must stay fixed"
 _NUMBERS: Final = (
-    "An open parameter may be used in expressions, in comparisons and in integer arithmetic (+, -, *, and // or % "
-    "by a positive number), and given to m.sort, m.constant or init. "
-    "Compute a variable's range, a constant or an excuse inside by_size, as in by_size(lambda: range(size + 1))"
+    "To cover every value, gangproof must follow how the spec uses this parameter. You may use it in expressions, in "
+    "comparisons and in integer arithmetic (+, -, *, and // or % by a positive number), and give it to m.sort, "
+    "m.constant or init. For a variable's range, a constant or the condition of m.excuse, use by_size, as in "
+    "by_size(lambda: range(size + 1))"
 )
 _TUPLES: Final = (
-    "An open tuple may be given unchanged to m.constant, init, len, max, min or sum, and a loop over it may only "
-    "reject items, as in `if any(size > quota for size in sizes): raise ValueError(...)`. "
+    "To cover every value, gangproof must follow how the spec uses this tuple. You may give it unchanged to "
+    "m.constant, init, len, max, min or sum. A loop over it may only reject items, as in "
+    "`if any(size > quota for size in sizes): raise ValueError(...)`. "
     "Compute with its items in expressions, as in need[j] * request[j], and do anything else inside by_size"
 )
-_RESULTS: Final = "It can only be a range, the values of a constant, or the condition of an excuse"
+_RESULTS: Final = "A result of by_size can only be a range, the values of a constant, or the condition of m.excuse"
 _PROBES: Final = "Compare numbers with ==, and tell a number from a tuple with isinstance(size, tuple)"
 _VARIABLES: Final = (
     "Compute a range inside by_size. Write an initial value without by_size, as in init=jobs // 2, and prove with --any"

@@ -35,8 +35,9 @@ _MAX_ELEMENTS_BUILT: Final = 100
 _LEAST_VALUES: Final = 2
 """A comparison at one value of a parameter cannot show whether the machine depends on it."""
 _SAME_FOR_ALL: Final = (
-    "Python may compare an open parameter only to reject it or to excuse. Elsewhere use min_ or max_, or put it in an "
-    "m.constant and compare that"
+    "To cover every value, the spec must have the same rules for all of them. Its function may compare this parameter "
+    "only to raise ValueError, or for m.excuse. Elsewhere use min_ or max_, or put the parameter in an m.constant and "
+    "compare that"
 )
 
 

@@ -45,7 +45,7 @@ class FamilySource:
         """The lengths of the tuples among ``names``, if just those parameters are open. Raises Unreadable."""
         for name, size in self.size_of.items():
             if size in names and name not in names:
-                raise StaysFixed(size, f"{size} can be open only together with the tuple {name}")
+                raise StaysFixed(size, f"a proof can cover every {size} only if it also covers every {name}")
         found: dict[str, str | int] = {}
         for name in names:
             if not isinstance(self.base.get(name), tuple):

@@ -266,7 +266,7 @@ def test_a_signal_leaves_no_process_behind(tmp_path: Path) -> None:
     )
     children = Path(f"/proc/{process.pid}/task/{process.pid}/children")
     deadline = time.monotonic() + 60
-    while len(workers := children.read_text().split()) < 3:
+    while len(workers := children.read_text().split()) < 2:
         assert time.monotonic() < deadline
         time.sleep(0.05)
     time.sleep(1)

@@ -567,7 +567,7 @@ def test_markdown_keeps_text_as_text_and_ends_with_its_command(capsys):
     *_, line, _ = text.splitlines()
     assert command([*shlex.split(line)[1:], "--trace-format", "markdown"]) == 1
     assert capsys.readouterr().out == text
-    with pytest.raises(UsageError, match="no trace"):
+    with pytest.raises(UsageError, match="no run to show"):
         result.markdown("values_in_range")
 
 

@@ -75,7 +75,7 @@ step  action         what changed
    0  initial state  x = 0; ready[web] = true; ready[db-0] = false; mode = OFF
    1  switch()       mode: OFF -> ON
    2  grow(web, 2)   x[web]: 0 -> 2
-   3  grow(web, 2)   FAULT: x[web] becomes 4, outside 0..3"""
+   3  grow(web, 2)   ERROR: x[web] becomes 4, outside 0..3"""
 
 
 def gang_run() -> Trace:

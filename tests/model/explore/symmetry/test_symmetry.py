@@ -319,14 +319,12 @@ def test_a_spec_without_symmetry_is_refused() -> None:
     m = Machine("plain")
     m.sort(App, 2)
     m.scalar("clock", range(2), init=0)
-    with pytest.raises(SpecError, match=r"plain declares no sort symmetric=True \(App\): there is nothing to reduce"):
+    with pytest.raises(SpecError, match=r"plain declares none \(App\)"):
         symmetry_of(m)
 
 
 def test_a_single_element_is_refused() -> None:
-    with pytest.raises(
-        SpecError, match=r"wide has no two elements to exchange: App has 1\. There is nothing to reduce"
-    ):
+    with pytest.raises(SpecError, match=r"wide has no two elements to exchange: App has 1\. Check without --symmetry"):
         symmetry_of(wide(1, 1, 2))
 
 
