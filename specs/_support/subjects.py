@@ -97,9 +97,7 @@ def untested_limits(machine: Machine) -> dict[str, str]:
         capacity = given["capacity"]
         room = sum(capacity) if isinstance(capacity, list | tuple) else capacity * given["nodes"]
         if room <= given["quota"] and not given.get("leaf_quota"):
-            return {
-                "quota_never_exceeded": "Here the nodes are too small to exceed it, but --scopes also checks tight_quota."
-            }
+            return {"quota_never_exceeded": "Here the nodes are too small to exceed it. --scopes adds tight_quota."}
     is_ray = design == "ray" and "maximum" in scopes and type(given.get("max_workers")) is int
     if is_ray and not given.get("reconfigure") and 0 < given.get("instances", 0) <= given["max_workers"]:
         sentence = "Here there are too few instances to exceed it. --scopes tests more."

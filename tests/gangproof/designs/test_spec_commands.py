@@ -265,9 +265,9 @@ def test_mutants_of_one_spec(capsys: pytest.CaptureFixture[str]) -> None:
     _, parsed, _ = answer(capsys, "mutants", "gang", "--mutant", "no_quota", "--workers", "1")
     assert [len(m["trace"]) for m in parsed["mutants"]] == [12]
     assert run(["mutants", "gang", "--mutant", "no_quota"]) == 0
-    told = capsys.readouterr().out
-    assert "gang apps=4 size=3 nodes=2 capacity=4 quota=7 (models no particular scheduler)\n" in told
-    assert "caught: quota_never_exceeded, violated after 11 steps" in told
+    told = " ".join(capsys.readouterr().out.split())
+    assert "gang apps=4 size=3 nodes=2 capacity=4 quota=7 (models no particular scheduler)" in told
+    assert "caught by quota_never_exceeded (violated after 11 steps)" in told
     assert run(["mutants", "gang", "--list"]) == 0
     assert "quota_never_exceeded: the queue's quota" in capsys.readouterr().out
 
