@@ -30,9 +30,9 @@ class MutationReport(Answer, MutationRecord):
         """That of the outcome."""
         return self.outcome.exit_status
 
-    def document(self) -> Iterator[Block]:
+    def document(self, *, verbose: bool = False) -> Iterator[Block]:
         """Yield the answer."""
-        return report_blocks(self)
+        return report_blocks(self, verbose=verbose)
 
 
 @takes_parameters

@@ -361,7 +361,7 @@ def test_prove_for_every_depth(capsys: pytest.CaptureFixture[str], toy: str) -> 
     assert (suffice["verdict"], suffice["k"]) == ("holds", 1)
     assert parsed["left_out"] == []
     assert run(["prove", toy]) == 0
-    assert "HOLDS: 4 safety properties at one set of sizes" in capsys.readouterr().out
+    assert "HOLDS: 4 properties are proved for one configuration" in capsys.readouterr().out
 
 
 def test_prove_finds_a_violation_and_its_shortest_trace(capsys: pytest.CaptureFixture[str], toy: str) -> None:
@@ -376,7 +376,7 @@ def test_prove_without_time_is_unknown(capsys: pytest.CaptureFixture[str]) -> No
     status, parsed, _ = answer(capsys, "prove", "gang", "--time-limit", "0.001")
     assert (status, parsed["verdict"], parsed["length"]) == (3, "unknown", -1)
     assert run(["prove", "gang", "--no-strengthen", "--k", "1", "--length", "1"]) == 3
-    assert "Induction fails for no_partial_gang_runs at k = 1" in capsys.readouterr().out
+    assert "The proof of no_partial_gang_runs fails" in capsys.readouterr().out
 
 
 @pytest.mark.extended
@@ -384,4 +384,4 @@ def test_an_unprovable_request_is_refused(capsys: pytest.CaptureFixture[str], to
     assert run(["prove", toy, "--only", "nothing"]) == 2
     assert "has no property 'nothing'" in capsys.readouterr().err
     assert run(["prove", "yunikorn", "--only", "every_application_can_end"]) == 2
-    assert "cannot be proved; use `check`" in capsys.readouterr().err
+    assert "cannot be proved. Use `gangproof check`" in " ".join(capsys.readouterr().err.split())

@@ -108,7 +108,7 @@ def test_the_first_invalid_step_is_reported() -> None:
     assert replay_itf(machine, edited).step == 2
     skipped = in_raw_variables(machine, [states[0], *states[2:]])
     found = replay_itf(machine, skipped)
-    assert (found.step, found.problem) == (1, "step 1: no action leads from the state before to this one")
+    assert (found.step, found.problem) == (1, "step 1: no action of the spec leads from the previous state to this one")
     late = replay_itf(machine, in_raw_variables(machine, states[1:]))
     assert (late.step, late.trace) == (0, None)
 
@@ -152,7 +152,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     file.write_text(json.dumps(itf(machine, trace)))
     assert run(["replay", "gang", "--trace", str(file)]) == 0
     out = capsys.readouterr().out
-    assert out.startswith("VALID run of gang: 6 steps\n\nstep  action")
+    assert out.startswith("VALID run of gang: the spec allows the trace's 6 steps.\n\nstep  action")
     assert run(["replay", "gang", "size=1", "--trace", str(file), "--json"]) == 1
     answer = json.loads(capsys.readouterr().out)
     jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "replay.json").read_text()))
