@@ -39,8 +39,8 @@ if TYPE_CHECKING:
 _VARIABLE: Final = "GANGPROOF_WORKERS"
 _SECONDS_ALONE = 0.2
 """The first workers of a process take about a fifth of this to start, so a shorter search gets none."""
-_SHARE_OF_LATER_SEARCHES: Final = 0.2
-"""Most of that time is for imports, so a later search may start workers sooner."""
+_PATIENCE_TO_PREFETCH_AGAIN: Final = 0.2
+"""Most of that time is for imports. After those, a single worker whose items cost nothing to make pays much sooner."""
 _POLL_SECONDS: Final = 0.05
 """How soon a loop that waits for a worker notices its time limit."""
 _MOST_AHEAD: Final = 32
@@ -85,7 +85,7 @@ class ParallelMap[T, R]:
         ahead: The items that each worker gets in advance. A loop with long work of its own needs more.
         check: Called while the loop waits for a worker. It raises an exception to end the wait.
         may_fork: Asked once, when the search has proved long.
-        is_long: Whether that is known from the start.
+        patience: The share of the usual time that the loop runs alone. It is 0 for a search that is known to be long.
     """
 
     _has_forked: ClassVar = False
@@ -100,7 +100,7 @@ class ParallelMap[T, R]:
         ahead: int = 2,
         check: Callable[[], None] = lambda: None,
         may_fork: Callable[[], bool] = lambda: True,
-        is_long: bool = False,
+        patience: float = 1.0,
     ) -> None:
         self._function: Final = function
         self._in_worker: Final = in_worker or function
@@ -111,8 +111,7 @@ class ParallelMap[T, R]:
         if workers is None:
             workers = cpus if (cpus := allowed_cpus()) > 1 else 0
         self._workers_to_start = workers
-        share = _SHARE_OF_LATER_SEARCHES if ParallelMap._has_forked else 1
-        self._start_at: Final = time.monotonic() + (0 if is_long else share * _SECONDS_ALONE)
+        self._start_at: Final = time.monotonic() + patience * _SECONDS_ALONE
         self._forks: Final[list[Fork]] = []
         self._given: Final[deque[tuple[T, Fork]]] = deque()
         """The items that were read in advance, each with its worker."""
@@ -232,6 +231,7 @@ class Prefetched[R]:
             ahead=ahead,
             check=check,
             may_fork=may_fork,
+            patience=_PATIENCE_TO_PREFETCH_AGAIN if ParallelMap._has_forked else 1.0,
         )
 
     def __enter__(self) -> Self:

@@ -27,6 +27,8 @@ from reference.cluster import Caveat, Cluster, GangStatus
 from reference.manifests import System
 from reference.parsing.roots import value_field
 
+_WORKLOADS_AHEAD: Final = 4
+"""They keep a worker busy while this process tests whether each gang of a new workload starts alone."""
 _STATES: Final = 60
 """Enough for the likely runs, which find nearly all violations. 1,000 states cost up to six times as much."""
 _STATES_PER_POD: Final = 3
@@ -176,7 +178,9 @@ class Judge:
                 yield workload, summary
 
         in_worker = functools.partial(self._in_advance, judged)
-        with ParallelMap(lambda _: None, workloads, in_worker=in_worker, check=_check_time) as sent:
+        with ParallelMap(
+            lambda _: None, workloads, in_worker=in_worker, ahead=_WORKLOADS_AHEAD, check=_check_time
+        ) as sent:
             yield in_order(sent)
 
     def _in_advance(self, judged: Callable[[Workload], Summary], workload: Workload) -> Summary | None:

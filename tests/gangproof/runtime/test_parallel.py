@@ -149,7 +149,7 @@ UNGUARDED = """
 import time
 from gangproof.runtime.parallel import ParallelMap
 print("once")
-with ParallelMap(time.sleep, [0, 600, 600], is_long=True) as results:
+with ParallelMap(time.sleep, [0, 600, 600], patience=0) as results:
     for _ in results:
         print("waiting", flush=True)
 """
