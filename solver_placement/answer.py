@@ -132,7 +132,7 @@ def gap(weight: int, bound: int) -> Fraction:
 def left_out(proven: bool) -> str:
     """Return why a gang that fits on its own is pending. ``proven`` means that the weight is optimal."""
     return (
-        "no placement holds it together with all admitted gangs" if proven else "left out of the best placement found"
+        "it does not fit together with all the gangs that start" if proven else "left out of the best placement found"
     )
 
 

@@ -54,26 +54,40 @@ def solve(
     max_launches: int | None = None,
     tie_break_limit: float | None = None,
 ) -> Solution:
-    """Place the waiting gangs of ``cluster`` beside its running pods.
+    """Find the best placement of the waiting gangs of a `Cluster`, beside its running pods.
 
-    - ``time_limit`` is in seconds, and excludes building the model.
-    - ``starts`` are valid placements of the same cluster. The result is no worse than any of them.
-    - ``fewest_nodes=False`` skips the second phase, so a proven weight is OPTIMAL.
-    - ``tie_break_limit`` is the most seconds for each search of a final objective ``nodes``.
-    - ``objectives`` are names from ``OBJECTIVES``, highest priority first. With ``moves``, running pods may move.
-      Of plans that are equal in all objectives, the result is the least harmful. ``amount`` counts the scarce
-      resource, unless `with_resource` has named another.
-    - ``launch`` allows new nodes of the cluster's node types, by default at the lowest cost. ``max_launches``
-      limits those above the types' minima.
-    - ``watch`` receives progress and can stop the search.
-    - ``first`` names gangs of which as many as possible are admitted before any objective applies.
-    - ``gap`` and ``steps`` end a phase within that fraction of its bound, or after that many search steps.
+    This is the solver behind `gangproof.place`. The same input and seed give the same result, unless the time limit or
+    `watch` ends a search. Raises `ValueError` for an unknown method, `ProblemTooLarge` if a method or an objective
+    cannot handle the cluster, and `InputError` for an unknown objective or an unsupported rule.
 
-    The same input and seed give the same result unless the time limit or ``watch`` ends a search. Every result is
-    checked by `reference.validate`: see `Solution.refusals`.
+    Args:
+        cluster: The cluster.
+        time_limit: The seconds for the search. Building the model takes extra time.
+        method: How to search: `"auto"`, `"patterns"`, `"nodes"`, `"search"`, `"greedy"` or `"relaxation"`.
+        workers: The number of threads that CP-SAT uses.
+        seed: The random seed.
+        gap: Stop each objective once it is within this fraction of its bound.
+        steps: Stop each search after this many steps.
+        starts: Valid placements of the same cluster. The result is no worse than any of them.
+        fewest_nodes: Whether to minimise the number of nodes after the most gangs have started.
+        objectives: Names from `OBJECTIVES`, most important first. With `moves`, running pods may move, and the least
+            harmful of equal plans is chosen. `amount` counts the scarce resource, unless `with_resource` has named
+            another.
+        launch: Whether new nodes of the cluster's node types may be added, by default at the lowest cost.
+        watch: A `Watch`, which receives progress and can stop the search.
+        first: Gangs of which as many as possible start before any objective applies.
+        max_launches: The most new nodes, beyond the minimum of each type.
+        tie_break_limit: The most seconds for each search of a final objective `nodes`.
 
-    Raises ValueError for an unknown method, ProblemTooLarge if a method or objective cannot handle the cluster, and
-    InputError for an unknown objective or a rule outside ``SUPPORTED_FEATURES``.
+    Returns:
+        A `Solution` with the `placement`, its `status`, and the value and bound of each objective in `phases`. An
+        independent validator checks it, and `refusals` lists any rule that it breaks.
+
+    Example:
+        >>> import solver_placement
+        >>> cluster = gangproof.load(gangproof.example("greedy-loses")).cluster
+        >>> sorted(solver_placement.solve(cluster).placement.admitted)
+        ['train', 'tune']
     """
     if method not in METHODS:
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")

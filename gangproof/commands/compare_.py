@@ -39,22 +39,24 @@ from reference.errors import series
     "policies",
     metavar="NAME",
     multiple=True,
-    help="A policy of `gangproof schedule`, FILE.py:NAME, exec:COMMAND, or `all`. May be repeated. "
-    "NAME:OPTION=A,B gives it its own options, with a row for each value. NAME:config=FILE replaces a scheduler's "
-    "configuration.  "
-    "[default: the cluster's own scheduler; without a cluster, kubernetes and a few packers]",
+    help="The scheduler to compare: a name such as volcano or best-fit, your own as FILE.py:NAME or exec:COMMAND, "
+    "or `all`. May be repeated. NAME:config=FILE runs it with other settings, and NAME:OPTION=A,B runs it once for "
+    "each value of an option.  [default: the cluster's own scheduler; for tables, kubernetes and a few heuristics]",
 )
 @policy_options
 @click.option(
     "--samples",
     type=Count(),
-    help="Instead, rank the policies on N random workloads of the input's jobs, such as 100.",
+    help="Rank the policies on N random workloads made of the input's jobs, such as 100.",
 )
 @objective_option
 @single_option(
     "--resource",
     metavar="NAME",
-    help="Measure the packing loss and the objective amount in gpu, cpu, memory or another.  [default: the scarce one]",
+    help=(
+        "The resource in which losses are measured, such as gpu, cpu or memory.  [default: GPUs, or else the "
+        "scarcest resource]"
+    ),
 )
 @click.option(
     "--time-limit",
@@ -64,26 +66,37 @@ from reference.errors import series
     help="Total time limit in seconds. Compiling the solver, on its first use, takes extra time. "
     "With --samples there is no default.",
 )
-@click.option("--verbose", is_flag=True, help="Also print every measure and caveat, the bounds and the smallest case.")
+@click.option(
+    "--verbose",
+    is_flag=True,
+    help="Also print all measures and notes, the commands that move pods, and the smallest example of a loss.",
+)
 @click.option("--placements", is_flag=True, help="Also print the new pods on each node.")
 @click.option(
-    "--html", "page", type=click.Path(dir_okay=False, path_type=Path), help="Write a page that draws the result."
+    "--html",
+    "page",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Write the answer as a web page, with pictures.",
 )
 @click.option("--plots", metavar="DIR", help="Write SVG plots to this directory.")
 @click.option(
     "--compaction",
     type=Count(),
-    help="Also find the fewest nodes that suffice, over this many random orders. Runs each policy many times.",
+    help="Also find the fewest nodes on which each policy still starts its gangs, in N random trials. This is slow.",
 )
 @click.option(
     "--worst-case",
     "output",
     metavar="PATH",
-    help="Instead, search the counts and the order of the jobs for the largest loss, and write that input to PATH. "
+    help="Search for the mix and order of the input's jobs on which the policy loses most, and write it to PATH. "
     "With --samples, PATH is a folder that gets an input for each policy.",
 )
 @click.option(
-    "--seed", type=Count(0, 2**31 - 1), default=0, show_default=True, help="Seed for ties, --samples and --worst-case."
+    "--seed",
+    type=Count(0, 2**31 - 1),
+    default=0,
+    show_default=True,
+    help="Seed for random ties between nodes, --samples and --worst-case.",
 )
 @gang_seed_option
 @shared_gpus_option
@@ -98,25 +111,25 @@ def command(
     samples: int | None,
     **options: Any,
 ) -> int:
-    """Say what a scheduler's choice of nodes loses on INPUT, why, and what to change.
+    """Say which gangs wait only because of the scheduler's choice of nodes, why, and what to change.
 
-    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input. A table
-    of jobs, such as a CSV file with the columns name, members and gpus, needs --nodes or a cluster beside it.
+    gangproof runs its model of the scheduler on INPUT, and a solver finds the best possible placement under the same
+    quotas and limits. If the scheduler starts less, gangproof tries other scheduler settings. If running pods
+    fragment the nodes, it says which pods to move. For Ray's autoscaler, it compares the nodes that are launched.
 
-    A gang is lost if it waits only because running pods fragment the nodes, or because the scheduler packs the other
-    waiting gangs badly. For such a loss, the scheduler's placement settings are tried. A table then compares the
-    scheduler with the optimum.
+    INPUT is Kubernetes manifests, kubectl output or a snapshot, as files, folders, or - for standard input. It can
+    also be a CSV table of jobs with --nodes, or a folder that has jobs.csv and nodes.csv.
 
-    Both sides have the same quotas, user limits and evictions. The default objective is amount for a table, and
-    otherwise priority if gangs differ in that, or else admission. For Ray's cluster file and demand, the launched nodes
-    are compared too.
+    \b
+    Try it:
+      gangproof example busy-cluster busy
+      gangproof compare busy
 
-    With --samples, each workload is known to fit, and arrives at once on the idle nodes. Policies are ranked by the
-    share of --resource that they leave waiting. Without --policy, the scheduler's placement settings and a few packers
-    take part. Ctrl-C or the time limit prints the samples so far, with exit status 3.
+    The best placement is the one that starts the most gangs, highest priority first. For a table of jobs, it starts
+    the most GPUs. --objective sets another goal.
 
-    Exit status: 0 proved, 1 placement validation failed, 2 bad input, 3 the optimum is not proved in time, or the
-    input says too little. A final objective nodes only breaks ties, and needs no proof.
+    Exit status: 0 answered, 1 a placement breaks a rule, 2 bad input, 3 the input says too little, or the time limit
+    or Ctrl-C ended the search.
     """
     if samples is not None:
         options = without_default_limits(options)
@@ -173,6 +186,6 @@ def _search_worst_case(
     result = gangproof.worst_case(paths, *policies, output=file, **options)
     print_result(result, as_json)
     if not as_json:
-        how = f", with --objective amount --resource {result.resource}," if result.resource else ""
-        echo(f"\nWrote {file}. Compare the policy on it{how} to see the decisions that lose.")
+        how = f" with --objective amount --resource {result.resource}" if result.resource else ""
+        echo(f"\nWrote {file}. To see which decisions cause the loss, run `gangproof compare` on that file{how}.")
     return result.exit_status

@@ -21,10 +21,14 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
 
 @click.command("fuzz")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@tested_option("--policy", metavar="POLICY", help="FILE.py:NAME, exec:COMMAND, or a bundled policy.")
+@tested_option(
+    "--policy", metavar="POLICY", help="The scheduler to test: FILE.py:NAME, exec:COMMAND, or a bundled policy."
+)
 @policy_options
 @click.option(
-    "--clusters", type=Count(), help="Number of random clusters. The histories scale with it.  [default: 3000]"
+    "--clusters",
+    type=Count(),
+    help="Number of random clusters. The number of sequences of events grows with it.  [default: 3000]",
 )
 @click.option("--seed", type=int, default=0, show_default=True, metavar="N", help="Seed of the clusters or inputs.")
 @click.option("--exhaustive", is_flag=True, help="Run all small clusters instead of random ones.")
@@ -34,19 +38,19 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
     "properties",
     multiple=True,
     metavar="FILE.py:NAME",
-    help="Also check this function of a decision or of a history. Repeatable.",
+    help="Also check your own rule, a function of one decision or of a sequence of events. May be repeated.",
 )
 @tested_option("--spec", metavar="SPEC", help="A name from `gangproof list`, or FILE.py:FUNCTION.")
 @tested_option("--driver", metavar="DRIVER", help="FILE.py:CLASS, exec:COMMAND or `reference`, to test against SPEC.")
 @click.option(
     "--inputs",
     type=Count(),
-    help="Number of inputs for the driver, in all runs and sets.  [default: 30000, or 15000 and 400 for each draw]",
+    help="Total number of inputs for the driver.  [default: 30000, or 15000 and 400 for each random configuration]",
 )
 @click.option(
     "--draws",
     type=Count(0),
-    help="Also test this many drawn sets of sizes and values.  [default: up to 56, or 0 if you give a number of SPEC]",
+    help="Also test N random configurations of SPEC.  [default: up to 56, or 0 if you set a numeric parameter]",
 )
 @click.option("--ignore", multiple=True, metavar="PROPERTY", help="Do not check this property of SPEC. Repeatable.")
 @single_option("--replay", metavar="FILE", help="Repeat a saved failure, or play a trace of `check` or `diff`.")
@@ -55,22 +59,23 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
     "-o",
     "--output",
     metavar="FILE",
-    help="Save the failure, or else the witness of the worst gap.  [default: failure.json, on failure]",
+    help=(
+        "Save the failing input, or else the cluster on which the policy is furthest from the optimum.  [default: "
+        "failure.json, on failure]"
+    ),
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
-    """Test a scheduler on generated clusters and histories, or against a spec.
+    """Test a scheduler on random clusters, or against a spec.
 
-    With --policy, it is validated and compared with the optimum.
-    A partial gang, an exceeded quota or capacity, a broken rule, a crash or a hang is a violation. So are a victim
-    that is left below its minimum, an eviction for a gang that stays pending, and a gang that is never retried.
-    The smallest input that shows it is saved, and `gangproof schedule` or `gangproof simulate` reproduces it.
+    With --policy, gangproof runs your scheduler on random clusters and sequences of events, and checks every
+    placement. The test fails if the scheduler starts part of a gang, exceeds a quota or a node's capacity, breaks a
+    placement rule, evicts wrongly, forgets a waiting gang, crashes or hangs. gangproof then saves the smallest input
+    that fails. To test further rules, add for example --option features=topology,elastic.
 
-    Your own policy gets the basic rules. Add others with --option features=topology,elastic or features=all.
-
-    With --spec and --driver, the spec must allow each step that the scheduler takes. NAME=VALUE sets a parameter of the
-    spec. Without numbers, the test also draws other sizes and values. --replay tells whether the code has the flaw of a
-    counterexample. See docs/specs/drivers.md, and `gangproof example own-driver`.
+    With --spec and --driver, gangproof checks that the spec allows each step that your scheduler takes. The driver is
+    the adapter that runs your scheduler's code. NAME=VALUE sets a parameter of the spec. See docs/specs/drivers.md,
+    and `gangproof example own-driver`.
 
     Exit status: 0 no violation, 1 violated, 2 bad input, 3 a limit was reached, 4 the scheduler did too little to test.
     """

@@ -37,33 +37,40 @@ if TYPE_CHECKING:
     metavar="NAME",
     default="auto",
     show_default=True,
-    help="One of auto, patterns, nodes, search, greedy, relaxation.",
+    help="How the solver searches: auto, patterns, nodes, search, greedy or relaxation.",
 )
-@click.option("--gap", metavar="GAP", default="0", help="Stop a phase at this optimality gap, such as 0.001 or 0.1%.")
+@click.option(
+    "--gap",
+    metavar="GAP",
+    default="0",
+    help="Stop once the placement is proved to be this close to the best, such as 0.001 or 0.1%.",
+)
 @click.option("--steps", type=Count(0, 10**9), help="Stop a search after this many steps, for reproducible results.")
 @objective_option
-@single_option("--resource", metavar="NAME", help="The resource of the objective amount.  [default: the scarce one]")
+@single_option(
+    "--resource",
+    metavar="NAME",
+    help="The resource that the objective `amount` maximises.  [default: GPUs, or else the scarcest resource]",
+)
 @click.option("--gang", "gangs", metavar="NAME", multiple=True, help="Place only this gang; repeat for more.")
 @click.option("--seed", type=int, metavar="N", default=0, show_default=True, help="Solver random seed.")
 @shared_gpus_option
 @gang_seed_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
-    """Compute the best placement of the waiting gangs of INPUT, and a bound on any other.
+    """Find the best possible placement of the waiting gangs, whatever the scheduler would do.
 
-    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input. A table
-    of jobs, such as a CSV file with the columns name, members and gpus, needs --nodes or a cluster beside it.
+    A solver starts as many gangs as possible (for a table of jobs, as many GPUs), and then uses as few nodes as
+    possible. It keeps quotas and placement rules, and evicts no pod. If the input has node types that can be
+    launched, as for Ray, it adds the cheapest nodes that help. Ctrl-C prints the best placement so far.
 
-    By default it admits the most weight, or for a table the most of --resource, and then uses the fewest nodes. Nodes
-    of the cluster's node types are launched if that admits more. No pod is evicted. Ctrl-C ends the search and prints
-    the best placement so far.
+    INPUT is Kubernetes manifests, kubectl output or a snapshot, as files, folders, or - for standard input. It can
+    also be a CSV table of jobs with --nodes, or a folder that has jobs.csv and nodes.csv.
 
-    For Ray's cluster file and demand, it serves the most demand with the cheapest or smallest new nodes.
+    To find the fewest running pods to move so that a gang fits, add --gang NAME --objective admission,moves.
 
-    To move the fewest running pods that let a gang in, use --gang NAME --objective admission,moves.
-
-    Exit status: 0 proved optimal, 1 placement validation failed, 2 bad input, 3 not proved within the limits, or in
-    doubt.
+    Exit status: 0 the placement is proved to be the best, 1 it breaks a rule, 2 bad input, 3 a better placement may
+    exist, or the input says too little.
     """
     with showing("place") as bar:
         result = _place(paths, options, bar)

@@ -13,10 +13,11 @@ from gangproof.commands.terminal import print_result
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
-    """Run test scenarios against the reference schedulers.
+    """Run scheduler tests that are written as JSON against gangproof's models of the schedulers.
 
-    Each FILE is a JSON file or a directory of them. A scenario lists events and the results expected after them. See
-    docs/reference/scenarios.md for the format.
+    A scenario lists events, such as a new node or a submitted gang, and the results that you expect after them. Each
+    FILE is a JSON file of scenarios, or a folder of such files. `gangproof example scenarios` copies an example, and
+    docs/reference/scenarios.md describes the format.
 
     Exit status: 0 all pass, 1 a scenario fails, 2 bad input.
     """

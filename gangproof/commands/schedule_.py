@@ -25,7 +25,7 @@ from reference.framework import policy_names
 @single_option(
     "--policy",
     metavar="POLICY",
-    help=f"FILE.py:NAME, exec:COMMAND, or one of {', '.join(policy_names())}, ray. "
+    help=f"The scheduler to run: your own as FILE.py:NAME or exec:COMMAND, or one of {', '.join(policy_names())}, ray. "
     "Options may follow, as in volcano:config=+pack.  "
     "[default: the cluster's own scheduler]",
 )
@@ -36,13 +36,13 @@ from reference.framework import policy_names
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Predict which gangs of INPUT start, where they run, and which pods are evicted for them.
 
-    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input. A table
-    of jobs, such as a CSV file with the columns name, members and gpus, needs --nodes or a cluster beside it.
+    gangproof runs its model of the cluster's scheduler once. It changes nothing in the cluster. If INPUT has Ray's
+    node types and demand, the answer says which nodes Ray's autoscaler launches.
 
-    If INPUT has Ray's node types and demand, the answer is one decision of its autoscaler.
+    INPUT is Kubernetes manifests, kubectl output or a snapshot, as files, folders, or - for standard input. It can
+    also be a CSV table of jobs with --nodes, or a folder that has jobs.csv and nodes.csv.
 
-    Exit status: 0 answered, 1 the placement failed validation or a check, 2 bad input, 3 it is unknown whether some
-    gang starts.
+    Exit status: 0 answered, 1 the placement breaks a rule, 2 bad input, 3 it is unknown whether some gang starts.
     """
     from gangproof.placements.schedule.api import Scheduled
 

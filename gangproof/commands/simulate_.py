@@ -28,20 +28,28 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gan
 @click.argument("more", nargs=-1, metavar="[NAME=VALUE|INPUT]...")
 @click.option("--seed", type=Count(0, 2**63), default=0, show_default=True, help="Random seed.")
 @click.option(
-    "--seeds", type=Count(1, 10_000), default=1, help="Run this many seeds, and give means with 95 % intervals."
+    "--seeds", type=Count(1, 10_000), default=1, help="Repeat the simulation with N seeds, and print the means."
 )
-@click.option("--walks", type=Count(1, 10**9), default=1_000, show_default=True, help="Number of walks.")
-@click.option("--steps", type=Count(1, 10**6), default=100, show_default=True, help="Maximum steps per walk.")
-@click.option("--time-limit", type=Seconds(), help="Seconds for the walks, or for optimal.  [default for optimal: 60]")
-@click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
+@click.option(
+    "--walks", type=Count(1, 10**9), default=1_000, show_default=True, help="Number of random runs of a spec."
+)
+@click.option(
+    "--steps", type=Count(1, 10**6), default=100, show_default=True, help="The most steps in one random run of a spec."
+)
+@click.option(
+    "--time-limit",
+    type=Seconds(),
+    help="Seconds for the random runs of a spec, or for the policy optimal.  [default for optimal: 60]",
+)
+@click.option("--property", "shown", metavar="NAME", help="Show the run that violates this property of a spec.")
 @click.option(
     "--policy",
     "policies",
     multiple=True,
     metavar="NAME",
-    help="Policy, such as first-fit, easy, shortest-first, smallest-gpu-time-first or optimal. Repeat it to compare "
-    "policies. NAME:OPTION=A,B gives it its own options, with a run for each value. "
-    "NAME:config=FILE replaces a scheduler's configuration.  "
+    help="The scheduler to simulate, such as volcano, first-fit, easy, shortest-first or optimal. Repeat it to "
+    "compare several. NAME:config=FILE runs it with other settings, and NAME:OPTION=A,B runs it once for each value "
+    "of an option.  "
     "[default: the cluster's own scheduler]",
 )
 @policy_options
@@ -49,7 +57,10 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gan
 @single_option(
     "--trace",
     metavar="FILE",
-    help="Job trace: SWF, sacct, Helios, Acme, Alibaba spot, openb, Gavel, CSV or JSON.  [default: random jobs]",
+    help=(
+        "The jobs with their arrival times and durations, as CSV, JSON, or a log of sacct, SWF, Helios, Acme, "
+        "Alibaba or Gavel.  [default: the cluster's own jobs]"
+    ),
 )
 @column_option("Read any table as the trace, such as with arrival=submit:s,duration=run:min,gpus=n.")
 @click.option(
@@ -64,7 +75,7 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gan
     metavar="NAME",
     default="fifo",
     show_default=True,
-    help="Order gangs by fifo, size or density (heuristics only).",
+    help="The order in which a heuristic takes the gangs: fifo, size or density.",
 )
 @click.option("--strict", is_flag=True, help="Let a gang that cannot start block those behind it.")
 @click.option("--settings", metavar="FILE", help="JSON file with failures, prices, autoscaler and job generator.")
@@ -76,7 +87,7 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gan
     help="Training steps per second, for a Gavel trace.",
 )
 @click.option("--throughputs", metavar="FILE", help="Steps per second of each type of a Gavel job: CSV or JSON.")
-@click.option("--gpu-type", metavar="NAME", help="GPU type in that table.  [default: the nodes' model]")
+@click.option("--gpu-type", metavar="NAME", help="The GPU type to use from --throughputs.  [default: the nodes' model]")
 @click.option(
     "--backend",
     type=click.Choice(["loky", "ray", "dask"]),
@@ -88,6 +99,7 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gan
 @click.option("--log", metavar="FILE", help="Write all events to this file as JSON lines.")
 @click.option("--jobs-csv", metavar="FILE", help="Write a row for each job of each run to this file.")
 @click.option("--gantt", metavar="FILE", help="Draw the jobs of a single run on their nodes over time, as SVG.")
+@click.option("--verbose", is_flag=True, help="Also print fragmentation, cost, fairness and other statistics.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.pass_context
 def command(
@@ -97,20 +109,20 @@ def command(
     more: tuple[str, ...],
     policies: tuple[str, ...],
     as_json: bool,
+    verbose: bool,
     **options: Any,
 ) -> int:
-    """Simulate jobs on a cluster, or random runs of a spec.
+    """Simulate jobs on a cluster over time, or try random runs of a spec.
 
-    Jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
-    output has waiting times, utilisation, fragmentation, cost and fairness; see docs/placements/simulation.md.
-    Several policies or seeds give one table. The policy optimal has the least mean completion time without preemption.
-    A TRACE needs no cluster if it is an SWF log, or with --nodes.
+    With a cluster as INPUT, jobs arrive, wait, run and finish, and the answer says how long they waited. The jobs come
+    from --trace, or else from the cluster. A TRACE of jobs needs no cluster if you give --nodes. Repeat --policy to
+    compare schedulers. The policy optimal is the best schedule without preemption. See docs/placements/simulation.md.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each walk takes random steps from an initial state, and
-    checks every step out of the states that it visits. The first violation ends the search; its trace may not be the
-    shortest. Walks never prove a property.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each random run starts in an initial state, and the
+    first violation ends the search. Random runs can find a violation, but never prove that there is none. For that,
+    use `gangproof check`.
 
-    Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (no violation was found, the
+    Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (a spec showed no violation, the
     schedule of optimal is not proved to be the best, or the input says too little).
     """
     if target is None and options["trace"] is None:
@@ -130,21 +142,22 @@ def command(
     grid = [setting for each in dict.fromkeys(policies or [None]) for setting in settings_of(each)]
     if len(grid) > 1 or any(ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in _OF_COMPARISONS):
         return _compare(paths, policies, as_json, **options)
-    return _run_one(paths, grid[0], as_json, **{n: value for n, value in options.items() if n not in _OF_COMPARISONS})
+    of_one_run = {name: value for name, value in options.items() if name not in _OF_COMPARISONS}
+    return _run_one(paths, grid[0], as_json, verbose, **of_one_run)
 
 
 def _is_input(target: str) -> bool:
     return target not in SHIPPED and not target.endswith(".py") and os.path.exists(target)  # noqa: PTH110 - never raises
 
 
-def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, **options: Any) -> int:
+def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, verbose: bool, **options: Any) -> int:
     from gangproof.placements.over_time.api import with_own_options
     from gangproof.placements.simulate.choice import Choice
 
     own = with_own_options(Choice(str(setting[0]), options["options"], options["order"], options["strict"]), setting)
     options.update(options=own.options, order=own.order, strict=own.strict)
     result = gangproof.simulate_cluster(paths, setting[0], **options)
-    print_result(result, as_json)
+    print_result(result, as_json, verbose=verbose)
     return result.exit_status
 
 

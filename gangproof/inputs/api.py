@@ -22,11 +22,24 @@ def load(
     shared_gpus: bool = False,
     single_pods: bool = False,
 ) -> LoadResult:
-    """Read files, directories, ``-`` (standard input) or Kubernetes objects into a ``cluster``, with ``warnings``.
+    """Read a cluster once, so that you can inspect it or give it to several functions.
 
-    A table of jobs needs ``nodes``, or a cluster beside it.
-    The pods of an openb list are grouped into gangs by ``gang_seed``, unless ``single_pods`` is set. Their shares of a
-    GPU are rounded up, unless ``shared_gpus`` is set.
+    Args:
+        *paths: Files, folders, `"-"` for standard input, Kubernetes objects, or a table of jobs.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
+        system: The scheduler whose gangs are read, such as `"volcano"`. By default it is the one with waiting gangs.
+        gang_seed: The seed that groups the pods of Alibaba's openb trace into gangs.
+        shared_gpus: Whether the pods of an openb trace keep their fractions of a GPU. By default they are rounded up.
+        single_pods: Whether the pods of an openb trace stay single, instead of being grouped into gangs.
+
+    Returns:
+        The `cluster`, and the `warnings` from reading it. Every function that takes a cluster accepts this result.
+
+    Example:
+        >>> cluster = gangproof.load(gangproof.example("busy-cluster")).cluster
+        >>> len(cluster.nodes), [gang.name for gang in cluster.applications]
+        (5, ['tune', 'train'])
     """
     check_system(system)
     source = with_given_table(pieces_of(paths), nodes, columns, system)

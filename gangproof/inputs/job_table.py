@@ -49,7 +49,8 @@ def with_table(
         return parts.cluster
     if not (parts.cluster or has_nodes):
         raise UsageError(
-            f"{parts.jobs.file} is a table of jobs, which needs nodes; add `nodes` {_EXAMPLE}, or a cluster"
+            f"{parts.jobs.file} is a table of jobs, which needs nodes. Add `nodes` with a table of nodes, or "
+            f"describe them, as in `nodes` {_EXAMPLE}"
         )
     if gang_seed != 1:
         raise UsageError("`gang_seed` does not apply to a table of jobs, in which each row is a gang")

@@ -136,7 +136,7 @@ def recognising_ray(paths: Sequence[str], system: str | None) -> Iterator[None]:
 
                 refuse_slurms_output(paths)
                 raise
-            text = "this is input for Ray's autoscaler, which this command does not answer; try review"
+            text = "this is input for Ray's autoscaler, which this command does not support; try gangproof review"
             raise RayInputError(text, "", paths[0]) from None
 
 

@@ -48,7 +48,10 @@ def _refuse_more_than_capacities(table: NodeTable, flavors: tuple[ResourceFlavor
     is_in_doubt = table.unknown_capacities or any(isinstance(note, Omission) for note in table.notes)
     is_closed = not all(node.schedulable for node in table.nodes)
     if table.states_use or table.slurm.command or is_in_doubt or is_closed:
-        raise UsageError("beside queues, `nodes` must be idle and open, and state each capacity; or else give Nodes")
+        raise UsageError(
+            "with manifests of queues, `nodes` must be idle and schedulable, and must state each capacity. For a "
+            "cluster that is in use, give its Node objects instead"
+        )
     known_labels = {key for flavor in flavors for key in (*dict(flavor.node_labels), *flavor.levels)}
     if table.unread is not None and (unread := table.unread.warnings(known_labels)):
         raise UsageError(str(unread[0]))

@@ -115,7 +115,7 @@ def read_inputs(
         if columns:
             raise UsageError("`columns` needs a table as `trace`")
     if jobs is None and loaded is None:
-        raise UsageError("no input; give a cluster, a trace or both")
+        raise UsageError("there is no input; give a cluster, a trace of jobs, or both")
     of_jobs = jobs if isinstance(jobs, TableText) else TableText("", "")
     file, text = of_jobs.file, of_jobs.text
     of_nodes = node_table(nodes, node_columns) if has_nodes else None
@@ -197,11 +197,17 @@ def _machine(table: NodeTable | None, file: str, text: str) -> Loaded:
         # Over time, any job may come to use any node.
         caveats = [Caveat(omission.subject, omission.text, is_about_input=True) for omission in omissions]
         if table.owners:
-            text = f"we place no job on {sample(list(table.owners), 3)}, which only one user or group may use now"
+            text = (
+                f"gangproof places no job on {sample(list(table.owners), 3)}, which only one user or group may use now"
+            )
             caveats.append(Caveat("exclusive nodes", text, is_about_input=True))
         warnings = tuple(note.as_warning() if isinstance(note, Omission) else note for note in notes)
         return Loaded(replace(cluster, caveats=tuple(caveats)), warnings)
     if (processors := processors_of(text)) is None:
-        raise UsageError(f"{file or 'the trace'} does not state its machine; give a cluster, or `nodes` {EXAMPLE}")
-    note = input_warning(f"using the header's {processors:,} processors as one node", file)
+        raise UsageError(
+            f"{file or 'the trace'} does not say which nodes run its jobs; give a cluster, or add `nodes` {EXAMPLE}"
+        )
+    note = input_warning(
+        f"no nodes were given, so the {processors:,} processors that the header states count as one node", file
+    )
     return Loaded(cluster_of([f"1:cpu={processors}"]), (note,))

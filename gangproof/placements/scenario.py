@@ -56,7 +56,11 @@ class ScenarioReport(Answer):
         return all(each.passed for each in self.outcomes)
 
     def document(self) -> Iterator[Block]:
-        """Yield a line for each scenario, its differences, and the totals."""
+        """Yield the totals, and a line for each scenario with its differences."""
+        passed = sum(outcome.passed for outcome in self.outcomes)
+        yield Headline(
+            f"{counted(len(self.outcomes), 'scenario')}: {passed} passed, {len(self.outcomes) - passed} failed."
+        )
         width = max(len(outcome.scenario.id) for outcome in self.outcomes)
         yield Lines(
             [
@@ -66,15 +70,28 @@ class ScenarioReport(Answer):
                 for outcome in self.outcomes
             ]
         )
-        passed = sum(outcome.passed for outcome in self.outcomes)
-        yield Headline(
-            f"{counted(len(self.outcomes), 'scenario')}: {passed} passed, {len(self.outcomes) - passed} failed."
-        )
+        if not self.passed:
+            yield (
+                "Below each failed scenario is the step at which gangproof's model of the scheduler differs from "
+                "what the scenario expects. Steps count from 0."
+            )
 
 
 @shows_progress()
 def scenario(*files: StrPath) -> ScenarioReport:
-    """Run the scenarios in these JSON files and directories."""
+    """Run scheduler tests that are written as JSON against gangproof's models of the schedulers.
+
+    Args:
+        *files: JSON files of scenarios, or folders of such files.
+
+    Returns:
+        A report with `passed`, and with `outcomes`, which has `passed` and `differences` for each scenario.
+
+    Example:
+        >>> report = gangproof.scenario(gangproof.example("scenarios"))
+        >>> [outcome.passed for outcome in report.outcomes]
+        [True, False]
+    """
     known = systems()
     loaded = [(str(path), each) for path, _ in find_files(paths_of(files)) for each in load(path, known)]
     return ScenarioReport(tuple(run(each) for _, each in loaded), tuple(file for file, _ in loaded))

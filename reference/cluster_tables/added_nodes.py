@@ -10,11 +10,11 @@ from dataclasses import replace
 from reference.cluster import Node
 from reference.cluster.amounts import resource_name, show
 from reference.cluster_tables.node_table import NodeTable
-from reference.cluster_tables.slurm_fields import PARTITION_LABEL
 from reference.errors import InputError, input_warning, series
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests.quantity import is_gpu
 from reference.simulation.traces.machine import node_with
+from reference.simulation.traces.slurm_features import PARTITION_LABEL
 
 
 def with_added(table: NodeTable, nodes: Sequence[Node]) -> NodeTable:
@@ -38,7 +38,11 @@ def with_added(table: NodeTable, nodes: Sequence[Node]) -> NodeTable:
         added.append(replace(filled, name=node.name.replace("node", "added")))
     names = frozenset(node.name for node in added)
     if taken := names.intersection(node.name for node in table.nodes):
-        raise InputError(f"an added node is named {min(taken)!r}; rename that of the table", "", table.file)
+        raise InputError(
+            f"an added node is named {min(taken)!r}, and so is a node of the table; rename that node in the table",
+            "",
+            table.file,
+        )
     notes = table.notes
     if assumed:
         notes += (input_warning(f"the added nodes are assumed to have {series(sorted(assumed), 6)}", table.file),)

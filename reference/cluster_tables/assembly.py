@@ -33,7 +33,8 @@ from reference.simulation.traces.slurm import is_sacct
 
 _NOT_SLURM: Final = Caveat(
     "Slurm",
-    "Slurm's scheduler is not modelled, so no nodes are reserved and no limits apply",
+    "gangproof does not model Slurm's scheduler, so this answer ignores Slurm's limits and the nodes that it holds "
+    "back for waiting jobs",
     effects=Effect.NONE,
 )
 _UNKNOWN_REQUEUE: Final = Caveat.of(
@@ -83,7 +84,7 @@ def _may_be_log(table: NodeTable, text: str, columns: Mapping[str, str]) -> bool
 
 def _as_log(jobs: CurrentJobs, error: InputError, file: str, *, is_accounting: bool) -> CurrentJobs:
     """An accounting is a log. Any other table may be about the present after all, and have a mistake."""
-    rows = "every row waits" + " that the figures of use do not cover" * jobs.table.states_use
+    rows = "every row waits" + " unless the nodes' usage already includes it" * jobs.table.states_use
     outcome = "only the ended jobs take part" if is_accounting else rows
     cause = error.problem if isinstance(error, IncompleteOutputError) else error.cause
     text = f"{outcome}, because the table does not show what runs on these nodes now: {cause}"
@@ -147,7 +148,9 @@ def _of_owners(table: NodeTable, cluster: Cluster) -> Iterator[Caveat]:
     for owner in sorted(set(table.owners.values())):
         nodes = [node for node, own in table.owners.items() if own == owner]
         gangs = (g for g in cluster.applications if not owner or g.user == NOBODY or owner.startswith(g.user.name))
-        text = f"only jobs of {owner or 'one user or group'} may use {sample(nodes, 3)}, so we place none there"
+        text = (
+            f"only jobs of {owner or 'one user or group'} may use {sample(nodes, 3)}, so gangproof places no job there"
+        )
         omission = Omission("exclusive nodes", text, withheld_nodes=set(nodes))
         yield from caveats_of([omission], replace(cluster, applications=tuple(gangs)))
 

@@ -181,7 +181,10 @@ def _why_skipped(trace: Trace, line: int) -> str:
 
 def without_nodes_warning(jobs: Sequence[str]) -> str:
     """Return the warning for running jobs that name no nodes."""
-    return f"running jobs name no nodes ({sample(list(jobs), 3)}), so they count only in the nodes' own figures"
+    return (
+        f"running jobs name no nodes ({sample(list(jobs), 3)}), so they count only as part of the usage that the "
+        "table of nodes states"
+    )
 
 
 def _without_totals(sheet: Sheet, cluster: Cluster, mapping: Mapping[str, str]) -> tuple[Sheet, tuple[Diagnostic, ...]]:

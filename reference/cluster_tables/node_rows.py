@@ -201,7 +201,9 @@ def _room(amounts: Mapping[tuple[Role, str], int]) -> tuple[dict[str, int], dict
         if total is None:
             total = taken + (unhealthy or 0)
         if max(taken, unhealthy or 0) > total:
-            raise InputError("the node has more in use, free or unhealthy than its total", "")
+            raise InputError(
+                "the node has more in use, free or unhealthy than its total; correct the amounts in this row", ""
+            )
         capacity[resource] = max(total - (unhealthy or 0), used or 0)  # a pod may hold an unhealthy card
         if used is not None or free is not None:
             in_use[resource] = max(used or 0, 0 if free is None else capacity[resource] - free)

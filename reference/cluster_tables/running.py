@@ -108,7 +108,7 @@ def with_running(cluster: Cluster, table: NodeTable, jobs: Sequence[_Job], file:
         warnings.append(input_warning(text, file))
     caveats = cluster.caveats
     if rest:
-        text = f"use on {sample(list(rest), 3)} is known only as a total, so it cannot be moved"
+        text = f"the input does not list the jobs that use {sample(list(rest), 3)}, so gangproof cannot move them"
         caveats += (Caveat("unlisted use", text, effects=Effect.NONE),)
     queue = leaves_for(cluster)[0]
     pods += (pod for name, amounts in rest.items() for pod in _unlisted_pods(name, amounts, queue))
@@ -133,7 +133,11 @@ def with_occupied(cluster: Cluster, table: NodeTable) -> tuple[Cluster, list[Not
     """Return the cluster for a simulation, in which the use of the nodes never ends. Raises InputError."""
     rest, warnings = _unlisted_use(cluster, table, {})
     if rest:
-        warnings.append(input_warning(f"what is in use on {sample(list(rest), 3)} stays in use throughout", table.file))
+        warnings.append(
+            input_warning(
+                f"what is in use on {sample(list(rest), 3)} stays in use for the whole simulation", table.file
+            )
+        )
     nodes = (replace(node, occupied=rounded_up(rest.get(node.name, NOTHING), node.devices)) for node in cluster.nodes)
     return replace(cluster, nodes=tuple(nodes)), warnings
 
@@ -316,7 +320,10 @@ def _unstated_use(resource: str, nodes: Sequence[Node], cluster: Cluster, table:
     asking = [gang for gang in cluster.applications if gang.placeholder_ask.amount(resource)]
     doubted = (gang for gang in asking if any(may_lack(g.min_resource, g.constraints) for g in gang.task_groups))
     if asking:
-        text = f"the use of {resource_name(resource)} is not stated, so only listed jobs take any"
+        text = (
+            f"the use of {resource_name(resource)} is not stated, so gangproof assumes that only the listed jobs use "
+            "any"
+        )
         advice = f"; use the output of `{table.slurm.command}`" if table.slurm.command else ""
         warning = input_warning(text + advice, table.file)
         yield Omission(UNKNOWN_ROOM, str(warning), {gang.name: Effect.BLOCKS for gang in doubted})

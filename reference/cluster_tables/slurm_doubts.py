@@ -24,7 +24,7 @@ from reference.cluster_tables.node_table import NodeTable
 from reference.framework import get_policy
 
 _UNSHOWN: Final = "not shown by Slurm"
-_BEHIND_AMBIGUITY: Final = "its room depends on earlier jobs whose rows have two readings"
+_BEHIND_AMBIGUITY: Final = "its room depends on earlier jobs whose requests Slurm's output does not show in full"
 _NOT_MODELLED: Final = "not modelled for Slurm"
 
 

@@ -21,7 +21,7 @@ SQUEUE: Final = (
 
 We also read ExcNodes, Exclusive and UserName. squeue has the first only from release 24.05, and the second from 26.05.
 """
-PARTITION_LABEL: Final = "partition"
+
 GRES_PREFIX: Final = "gres/"
 PER_UNIT: Final = ("TRES_PER_NODE", "TRES_PER_JOB", "TRES_PER_TASK")
 GPU_SHARES: Final = ("shard", "mps")

@@ -20,7 +20,7 @@ from reference.cluster_tables.node_table import UNKNOWN_ROOM, NodeTable
 from reference.cluster_tables.running import Whereabouts
 from reference.cluster_tables.slurm_demands import Demands, GpusNotShown
 from reference.cluster_tables.slurm_doubts import Ambiguity, SlurmQueue
-from reference.cluster_tables.slurm_fields import PARTITION_LABEL, SQUEUE, is_empty, lacking, slurm_sheet
+from reference.cluster_tables.slurm_fields import SQUEUE, is_empty, lacking, slurm_sheet
 from reference.cluster_tables.slurm_gres import gres_of_job, with_gres
 from reference.cluster_tables.slurm_nodes import with_owners
 from reference.cluster_tables.slurm_requests import Request, Requests
@@ -35,6 +35,7 @@ from reference.parsing.unread_columns import foreign_columns
 from reference.simulation.traces.queues import leaves_by_name, leaves_for
 from reference.simulation.traces.rows import Trace
 from reference.simulation.traces.slurm import SACCT, columns_beyond_sacct, is_sacct, sacct_rows
+from reference.simulation.traces.slurm_features import PARTITION_LABEL
 from reference.simulation.traces.values import NoJob, is_unknown
 from reference.simulation.workload import Job, Workload
 
@@ -324,7 +325,7 @@ class _Queue:
         for name, ambiguity in self._waiting.ambiguities.items():
             by_need[ambiguity.hidden].append(name)
         for hidden, names in by_need.items():
-            yield f"not shown for {sample(names, 3)}: {hidden}"
+            yield f"Slurm's output does not show this for {sample(names, 3)}: {hidden}"
         if self._left_out:
             causes = [f"{cause} ({sample(names, 2)})" for cause, names in self._left_out.items()]
             yield f"left out the jobs that wait for {series(causes, 6)}"
@@ -341,7 +342,7 @@ class _Queue:
             causes = [f"{name} ({rule})" for name, rule in pinned.items()]
             yield f"running jobs cannot be moved, because their rules are not modelled: {sample(causes, 3)}"
         if not all("REASON" in row for row in self._rows.values()):
-            yield "without squeue's field Reason, jobs that wait for a hold or a limit take part too"
+            yield "without squeue's field Reason, jobs that wait for a hold or a limit are treated as ready to start"
         if self._demands.rules.ignored:
             yield f"ignoring what the nodes do not state: {series(sorted(self._demands.rules.ignored), 6)}"
 

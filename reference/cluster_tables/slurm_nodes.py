@@ -17,7 +17,6 @@ from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.node_table import UNKNOWN_ROOM, Gres, NodeTable, NodeUse, SlurmFacts, UnreadColumns
 from reference.cluster_tables.slurm_fields import (
     GPU_SHARES,
-    PARTITION_LABEL,
     SCONTROL,
     gpus_in,
     gres_of,
@@ -34,7 +33,7 @@ from reference.parsing.harmless_columns import OF_NODES, OF_SINFO
 from reference.parsing.sheets import Sheet
 from reference.simulation.traces.machine import node_with
 from reference.simulation.traces.slurm import tres_fields
-from reference.simulation.traces.slurm_features import FEATURES_LABEL
+from reference.simulation.traces.slurm_features import FEATURES_LABEL, PARTITION_LABEL
 from reference.simulation.traces.values import NoJob
 
 _Record = Mapping[str, str]

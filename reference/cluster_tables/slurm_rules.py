@@ -12,11 +12,10 @@ from reference.cluster.distinct_nodes import HOSTNAME
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.slurm_fields import (
     GRES_PREFIX,
-    PARTITION_LABEL,
     is_empty,
 )
 from reference.manifests.openb import MODEL_LABEL
-from reference.simulation.traces.slurm_features import FEATURES_LABEL, has_features, is_plain
+from reference.simulation.traces.slurm_features import FEATURES_LABEL, PARTITION_LABEL, has_features, is_plain
 
 
 class NotModelled(Exception):

@@ -53,7 +53,9 @@ def without_totals(
         is_smallest_sum = len(others) == 2 and len(sums) == 1  # such as 8, 8 and 16, which even a large row may be
         is_total = lacks_name or (is_too_large(last) and not is_smallest_sum)
         if is_beyond_chance and last.get(name) and not is_total:
-            problem = "the last row is the sum of the others; delete it if it has their totals, or else move it up"
+            problem = (
+                "the last row is the sum of the others; delete it if it is a total, or move it up if it is a real row"
+            )
             raise InputError(problem, "", sheet.file, line)
     else:
         is_total = False

@@ -19,9 +19,9 @@ class _Account:
 
 
 def excess(resource: str, used: int, placed: int, kind: str, limit: int, system: str) -> str:
-    """Describe usage above a limit, such as ``cpu: 9 used (4 placed), capacity 8``."""
+    """Describe usage above a limit, such as ``placing 4 cpu raises the use to 9, above the capacity of 8``."""
     total, new, most = (exact(resource, amount) for amount in (used, placed, limit))
-    return f"{resource_name(resource, system)}: {total} used ({new} placed), {kind} {most}"
+    return f"placing {new} {resource_name(resource, system)} raises the use to {total}, above the {kind} of {most}"
 
 
 def limits_broken(

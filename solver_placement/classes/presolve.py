@@ -73,9 +73,9 @@ class _NodeRoom:
                 self._rooms[key] = sum(_fit(group, kind) * len(kind.names) for kind in self._allowed(group.constraints))
             if (room := self._rooms[key]) == 0:
                 self._refusals[key] = self._refusals.get(key) or _why_no_node(group, self._kinds, self._system)
-                return f"no node admits task group {group.name}: {self._refusals[key]}"
+                return f"no node can take a pod of {group.name}: {self._refusals[key]}"
             if room < group.min_member:
-                return f"task group {group.name}: all nodes have room for {room} of {group.min_member} members"
+                return f"the nodes have room for only {room} of the {group.min_member} pods of {group.name}"
         return _larger_than_cluster(app, self._free, self._system) if len(needed) > 1 else None
 
 
@@ -91,7 +91,7 @@ def why_no_way(app: Application) -> str:
 def _larger_than_cluster(app: Application, free: Counter[str], system: str) -> str | None:
     """Report the first resource of which the gang needs more than all nodes have free."""
     short = (
-        f"{resource_name(name, system)} {show(name, need)} > {show(name, free[name])} free"
+        f"it needs {show(name, need)} {resource_name(name, system)}, but only {show(name, free[name])} are free"
         for name, need in app.placeholder_ask.items()
         if need > free[name]
     )
@@ -108,8 +108,8 @@ def _larger_than_queue(
             room, need = max(limit - running, 0), ask.amount(name)
             if need > room and need > 0:
                 held = f" (maximum {show(name, limit)}, running pods hold {show(name, running)})" if running else ""
-                excess = f"{resource_name(name, system)} {show(name, need)} > {show(name, room)}"
-                text = f"larger than queue maximum {queue.name}: {excess}{held}"
+                excess = f"it needs {show(name, need)} {resource_name(name, system)}, with {show(name, room)} left"
+                text = f"exceeds the quota of {queue.name}: {excess}{held}"
                 return Reason(text, ReasonCode.QUOTA, queue=queue.name, resource=name, needed=need, available=room)
     return None
 
@@ -119,7 +119,10 @@ def _over_account(app: Application, accounts: Accounts) -> Reason | None:
         for name, limit in account.maximum.items():
             room, need = max(limit - account.held[name], 0), app.placeholder_ask.amount(name)
             if need > room:
-                text = f"larger than the limit of {account.name}: {name} {show(name, need)} > {show(name, room)}"
+                text = (
+                    f"exceeds the limit of {account.name}: it needs {show(name, need)} {name}, with "
+                    f"{show(name, room)} left"
+                )
                 return Reason(text, ReasonCode.USER_LIMIT, resource=name, needed=need, available=room)
         if account.counts(app) and account.applications_left < 1:
             held = f", {len(account.running)} run" if account.running else ""

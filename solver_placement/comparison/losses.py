@@ -284,7 +284,7 @@ class LossSearch:
         holders = holders or tuple(sorted(holding.intersection(self.repacking.pending)))
         is_blocked = holders and self._fitting.known(gang, rules.turns(gang)) is False
         if is_blocked and self._fitting.fits(gang, turns, allowance) is not False:
-            text = f"pods or placeholders of {sample(list(holders), 3)} took the room at its turn"
+            text = f"pods or placeholders of {sample(list(holders), 3)} held the room when the scheduler tried it"
             return replace(held, rule=HELD_BY_PENDING_GANG, reason=text, holders=holders)
         return None
 

@@ -66,14 +66,14 @@ class Witness:
         gangs, nodes = counted(len(self.cluster.applications), "gang"), counted(len(self.cluster.nodes), "node")
         admitted = sample(list(self.placement.admitted), _NAMED_GANGS) or "no gang"
         best = sample(list(self.solution.placement.admitted), _NAMED_GANGS)
-        end = "This example is minimal." if self.minimal else "The time limit was reached before it was minimal."
+        end = "This example is minimal." if self.minimal else "A smaller example may exist."
         own, optimal = f"weight {self.weight}", f"weight {self.solution.objective.weight}"
         if (phase := self.phase) and (resource := phase.resource):
             own, optimal = (f"{resource} {show(base_name(resource), amount)}" for amount in (phase.value, phase.bound))
         elif phase and phase.name != "admission":
             end = f"In {phase.name}, that is {phase.value} against {phase.bound}. {end}"
         return (
-            f"With {gangs} and {nodes}, {self.policy} admits {admitted} ({own}); the optimum admits "
+            f"With {gangs} and {nodes}, {self.policy} admits {admitted} ({own}). The optimum admits "
             f"{best} ({optimal}). {end}"
         )
 

@@ -50,6 +50,8 @@ class Trial:
     run: PolicyRun | None = field(default=None, compare=False, repr=False, kw_only=True)
     origin: str | int | None = field(default=None, compare=False, repr=False, kw_only=True)
     """What tells one crash from another, as in `PolicyError`."""
+    broken: Sequence[Violation | Finding] = field(default=(), compare=False, repr=False, kw_only=True)
+    """The rules and checks that ``messages`` describe. It is empty after a crash or a timeout."""
 
 
 class Subject:
@@ -117,7 +119,15 @@ class Subject:
             return _failed(cluster, error)
         failed = [each for each in run.findings if each.is_violation]
         broken: Sequence[Violation | Finding] = [*validate(run.cluster, run.placement), *failed]
-        return Trial(run.cluster, run.placement, *_described(broken), findings=run.findings, session=session, run=run)
+        return Trial(
+            run.cluster,
+            run.placement,
+            *_described(broken),
+            findings=run.findings,
+            session=session,
+            run=run,
+            broken=broken,
+        )
 
     def replay(self, cluster: Cluster, trace: Workload, *, is_fresh: bool = False) -> Trial:
         """Simulate a history, as ``simulate`` does."""
@@ -137,7 +147,7 @@ class Subject:
         except (PolicyError, SchedulerError) as error:
             return replace(_failed(cluster, error), trace=trace, session=session)
         broken = [each for each in run.findings if each.is_violation]
-        return Trial(cluster, None, *_described(broken), trace, run.findings, session)
+        return Trial(cluster, None, *_described(broken), trace, run.findings, session, broken=broken)
 
     def confirmed(self, trial: Trial) -> Trial:
         """Repeat a failure on a fresh copy of the policy, if other trials or the machine may have caused it."""
@@ -177,7 +187,7 @@ def _described(broken: Sequence[Violation | Finding]) -> tuple[str, tuple[str, .
 
 def _failed(cluster: Cluster, error: Exception) -> Trial:
     if isinstance(error, InvalidPlacement) and error.violations:
-        return Trial(cluster, None, *_described(error.violations))
+        return Trial(cluster, None, *_described(error.violations), broken=error.violations)
     if isinstance(error, PolicyTimeout):
         return Trial(cluster, None, TIMEOUT, (str(error),))
     return Trial(cluster, None, CRASH, (str(error),), origin=error.origin if isinstance(error, PolicyError) else None)

@@ -16,7 +16,7 @@ TRACES = (ROOT / "docs" / "reference" / "tables.md").read_text(encoding="utf-8")
 def test_every_command_prints_what_the_page_shows() -> None:
     steps = blocks(PAGE)
     commands = [step for step in steps if isinstance(step, Command)]
-    assert len(commands) == 6
+    assert len(commands) == 5
     for command, printed in zip(commands, run(steps), strict=True):
         assert steady(printed) == steady(command.printed), f"$ {command.line}\n{printed}"
 

@@ -27,4 +27,4 @@ def test_a_gang_that_was_passed_over_is_named_although_the_gap_is_zero(tmp_path,
     inputs = [str(ROOT / "examples/greedy-loses"), str(tmp_path / "late.yaml")]
     assert gangproof.to_json(gangproof.compare(inputs))["policies"][0]["gap"] == 0
     assert run(["compare", *inputs]) == 0
-    assert "train was passed over" in capsys.readouterr().out.splitlines()[0]
+    assert "train is passed over" in capsys.readouterr().out.splitlines()[0]

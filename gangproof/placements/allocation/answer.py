@@ -80,7 +80,10 @@ class AllocationCurves(Answer):
         names = [*self.curves, *(("optimal", "bound") if self.optima else ())]
         rows = [(name, *(f"{of(self.allocated(name)):.2f} %" for of in (fmean, min, max))) for name in names]
         seeds = counted(len(self.seeds), "seed")
-        subject = f"GPUs allocated after all requests, of {self.capacity / 1000:,g}, with {seeds}."
+        subject = (
+            f"The table shows the share of the {self.capacity / 1000:,g} GPUs that is allocated after all requests, "
+            f"over {seeds}."
+        )
         yield Headline(unknown_text(self.doubts) + subject)
         yield Table(("policy", "mean", "lowest", "highest"), rows)
         if self.curves:

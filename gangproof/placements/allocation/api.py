@@ -51,11 +51,33 @@ def allocation_curves(
     nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
 ) -> AllocationCurves:
-    """Submit the waiting gangs in random order, and random copies until ``demand`` % of the GPUs are requested.
+    """Measure how many GPUs each policy allocates as random requests fill the cluster.
 
-    No gang leaves, and the order of the nodes is random too. An openb pod list is read as single pods with their
-    shares. ``optimum`` adds the best choice among all the requests, within ``gap`` or ``time_limit`` for each seed.
-    All policies and the optimum have the same rules, as in `compare`.
+    This is the experiment of "Beware of Fragmentation" (USENIX ATC 2023). The waiting gangs arrive in random order,
+    followed by random copies, and none leaves. The order of the nodes is random too. An openb pod list is read as
+    single pods with their fractions of a GPU.
+
+    Args:
+        cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
+            a DataFrame or a list of dictionaries).
+        policies: The policies, by default the four of that paper.
+        seeds: The number of random orders.
+        seed: The first random seed.
+        demand: The percentage of the cluster's GPUs that is requested in the end.
+        optimum: Whether to add the best choice among all the requests.
+        gap: How close to its bound the optimum must be proved to be.
+        time_limit: The seconds for the optimum of each seed.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
+
+    Returns:
+        The curves. `allocated(policy)` has the final percentage under each seed, and `rows` has every point.
+
+    Example:
+        >>> jobs = [{"name": "small", "gpus": 1}]
+        >>> curves = gangproof.allocation_curves(jobs, "first-fit", nodes="2:gpu=4")
+        >>> curves.allocated("first-fit")
+        [100.0]
     """
     check_limits(time_limit=time_limit)
     for name, value in (("seeds", seeds), ("demand", demand)):

@@ -81,5 +81,5 @@ def packers_beside(own: Row) -> tuple[list[Row], list[Caveat]]:
     if not lacking:
         return rows, []
     example = "fgd" if rows else "best-fit"
-    text = f"packers such as {example} are left out, because they do not support {series(lacking)}"
+    text = f"heuristics such as {example} are left out, because they do not support {series(lacking)}"
     return rows, [Caveat("--policy", text, effects=Effect.NONE)]  # it puts no result in doubt

@@ -51,7 +51,7 @@ def left_out(rows: Sequence[tuple[Row, Collection[Feature]]]) -> tuple[LeftOut, 
         text = f"{series(labels, 3)} {fate} not support {series([rule.value for rule in rules])}."
         if own_label:
             wanted = (get_policy(group[0].policy).supported(group[0].options) & RULES).union(rules)
-            text += f" If your policy does, set the option `features={_as_option(wanted)}`."
+            text += f" If your policy does enforce that, set the option `features={_as_option(wanted)}`."
         found.append(LeftOut(labels, tuple(rule.name.lower() for rule in rules), is_own=bool(own_label), text=text))
     return tuple(found)
 
@@ -102,7 +102,7 @@ def _remedy(
 ) -> str:
     steps = []
     if not all(map(is_external, names)):
-        steps.append("add a policy that does")
+        steps.append("add a policy that supports it")
     if own := [name for name in names if is_external(name)]:
         from reference.external.loading import parse_features
 

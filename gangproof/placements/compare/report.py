@@ -23,7 +23,7 @@ def report_of(
 ) -> ComparisonReport:
     """Add the notes and warnings about the input, and the fewest nodes in ``compaction`` trials."""
     if named and _has_only_a_gap_in_nodes(found.comparison):
-        note = "the only gap is in nodes, for which no witness is sought"
+        note = "the only gap is in the number of nodes"
         found = replace(found, comparison=replace_lazily(found.comparison, witness_note=note))
     found = replace(found, caveats=(*found.caveats, *lineup.caveats))
     if isinstance(source, JobTable):
@@ -51,7 +51,7 @@ def _without_commands_for(table: JobTable, plan: AdvisedPlan) -> AdvisedPlan:
     """
     if plan.gang not in table.jobs or not plan.commands:
         return plan
-    doubt = f"{plan.gang} is only a row of the table: submit it and take a new snapshot before you evict anything"
+    doubt = f"{plan.gang} is only a row of the table, so submit it and take a new snapshot before you evict anything"
     return replace(plan, commands=(), script="", doubts=(doubt, *plan.doubts))
 
 

@@ -15,6 +15,7 @@ from gangproof.placements.compare.helpful_setting import SettingTrials, try_sett
 from gangproof.placements.compare.pod_replay import PodReplay, replay_running_pods
 from gangproof.placements.compare.record import Compared
 from gangproof.placements.compare.tie_outcomes import TieBudget, TieSearch
+from gangproof.placements.queue_ties import QueueTies, queue_ties
 from gangproof.systems.moves.results import AdvisedPlan
 from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Caveat, Cluster, Effect, Placement
@@ -107,9 +108,12 @@ def compare_rows(
         runners[each.name].with_statuses(replace_lazily(each, doubts=of_input[each.name])) for each in found.policies
     )
     if any(each.doubts for each in results) and not any(each.gap or each.refusals for each in results):
-        found = replace_lazily(found, witness_note="no policy falls short in the model, but the real gap is unknown")
+        found = replace_lazily(
+            found, witness_note="no policy falls short in gangproof's model, although the real gap is unknown"
+        )
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += _caveats_of_runs(cluster, runs.values(), results)
+    caveats += [caveat for runner in runners.values() for caveat in runner.ties.caveats]
     return Compared(
         cluster,
         replace_lazily(found, policies=results, solution=best),
@@ -159,6 +163,8 @@ class _Runner:
         self.whole: PolicyRun | None = None
         self.seconds = 0.0
         """How long the run on the whole input took."""
+        self.ties = QueueTies({})
+        """Set by `with_statuses`."""
         self._last: tuple[Cluster, PolicyRun] | None = None
 
     def __call__(self, cluster: Cluster) -> Placement:
@@ -189,9 +195,10 @@ class _Runner:
         if not row.cluster.system or row.policy != default_policy(row.cluster):
             return replace_lazily(result, after_timeouts=scheduler.timeouts_before(row.cluster, self.whole))
         statuses = statuses_in_run(row.cluster, self.whole, scheduler)
-        return replace_lazily(
-            result, doubts={**result.doubts, **doubts_of(statuses)}, after_timeouts=timeouts_of(statuses)
-        )
+        self.ties = queue_ties(row.cluster, self.whole, scheduler)
+        doubts = {**result.doubts, **doubts_of(statuses)}
+        doubts |= {gang: reason for gang, reason in self.ties.doubts.items() if gang not in doubts}
+        return replace_lazily(result, doubts=doubts, after_timeouts=timeouts_of(statuses))
 
 
 def with_settings_tried(

@@ -33,6 +33,26 @@ _EVENTS = {
     "add_node": "joins",
     "remove_node": "is lost",
 }
+_FAULTS: dict[Rule | Check, str] = {
+    Rule.PARTIAL_GANG: "starts only part of a gang",
+    Rule.TOPOLOGY: "breaks the required topology of a gang",
+    Rule.NODE_CAPACITY: "overfills a node",
+    Rule.NODE_CONSTRAINT: "puts a pod on a node that does not accept it",
+    Rule.POD_AFFINITY: "breaks a pod affinity or anti-affinity",
+    Rule.SPREAD: "breaks a topology spread constraint",
+    Rule.QUEUE_MAXIMUM: "exceeds the quota of a queue",
+    Rule.QUEUE_RESERVED: "uses what another queue has reserved",
+    Rule.MAX_APPLICATIONS: "starts more gangs than a queue allows",
+    Rule.USER_LIMIT: "exceeds the limit of a user or a group",
+    Rule.MOVE: "moves a pod that it may not move",
+    Rule.HOST_PORT: "uses a host port twice on one node",
+    Rule.EVICTION: "evicts a pod that it may not evict",
+    Rule.FLAVOR: "breaks the rules of a flavor's quota",
+    Check.BELOW_MINIMUM: "evicts part of a gang, and leaves the rest below its minimum",
+    Check.PENDING_PREEMPTOR: "evicts pods for a gang that then does not start",
+    Check.NEVER_RETRIED: "forgets a waiting gang",
+}
+"""What the policy does if it breaks a rule."""
 _BEYOND_RESOURCES = {rule.value for rule in (Rule.QUEUE_MAXIMUM, Rule.MAX_APPLICATIONS, Rule.NODE_CONSTRAINT)}
 
 
@@ -49,21 +69,24 @@ def fuzz_document(
     yield from _failure(result, result.failure)
     if result.file and (result.trace_file or not result.trace):
         files = " and ".join(filter(None, (result.file, result.trace_file)))
-        yield Section(f"It is saved in {files}. To reproduce:", [Code(_command(result, options or {}, properties))])
+        yield Section(
+            f"This example is saved in {files}. To reproduce the failure, run:",
+            [Code(_command(result, options or {}, properties))],
+        )
 
 
 def _failure(result: FuzzRecord, failure: Trial) -> Iterator[Block]:
     yield from (Labelled("Also", message) for message in failure.messages[1:4])
-    what = "history" if failure.trace else "input"
-    yield f"Smallest {what}:" if result.is_minimal else f"{what.capitalize()} (not minimised completely):"
+    what = "sequence of events" if failure.trace else "cluster"
+    yield f"The smallest {what} that shows this:" if result.is_minimal else f"A {what} that shows this (not minimal):"
     yield from _failure_tables(failure)
     if failure.placement:
         yield node_figure(failure.cluster, {result.policy: failure.placement})
         yield _placements({"the policy": failure.placement})
     if failure.kind in _BEYOND_RESOURCES and not result.exhaustive:
         yield Hint(
-            command="To test the packing without such rules, add --resources-only",
-            python="To test the packing without such rules, pass resources_only=True",
+            command="If your policy is meant to fit only resources, test it with --resources-only",
+            python="If your policy is meant to fit only resources, pass resources_only=True",
         )
 
 
@@ -82,7 +105,7 @@ def _losses(result: FuzzRecord) -> Iterator[Block]:
     witness = result.gap.witness
     if witness and smallest and not result.file:
         sentence = _gap_sentence(result.gap).removesuffix(".")
-        yield Hint(sentence, command="-o FILE shows and saves the cluster with that gap")
+        yield Hint(sentence, command="-o FILE shows and saves the worst cluster")
         yield Details("The cluster with the worst gap", lambda: _worst_gap(witness))
         return
     yield _gap_sentence(result.gap)
@@ -100,44 +123,57 @@ def _worst_gap(witness: Witness) -> Iterator[Block]:
 
 def _headline(result: FuzzRecord) -> str:
     """Return the outcome in a sentence."""
-    histories = f" and {counted(result.histories, 'history', 'histories')}" if result.histories else ""
-    clusters = counted(result.clusters, "cluster") + histories
-    seed = "" if result.exhaustive else f", seed {result.seed}"
-    if result.failure:
-        return f"VIOLATED after {clusters}{seed}: {result.failure.messages[0]}"
+    if failure := result.failure:
+        return f"VIOLATED: {_fault_text(result.policy, failure)}"
+    tested = counted(result.clusters, "cluster" if result.exhaustive else "random cluster")
+    if result.histories:
+        tested += f" and {counted(result.histories, 'sequence of events', 'sequences of events')}"
     if result.doubt:
-        return f"UNKNOWN: {result.doubt}. There was no violation in {clusters}{seed}."
+        return f"UNKNOWN: {result.doubt}. There was no violation in {tested}."
     if result.is_cut_short:
-        return f"UNKNOWN: the time limit was reached after {clusters} without a violation."
+        return f"UNKNOWN: the time limit was reached after {tested} without a violation."
     if not result.has_placed:
-        return f"VACUOUS: {result.policy} placed no pod in any of {clusters}{seed}, so no rule was tested."
+        return f"VACUOUS: {result.policy} placed no pod in any of {tested}, so no rule was tested."
     if result.exhaustive:
-        return f"PASSED: {result.policy} keeps the rules in all {clusters} with {DESCRIPTION}."
-    inputs = f"{counted(result.clusters, 'random cluster')}{histories}{seed}"
+        return f"PASSED: {result.policy} keeps the rules in all {tested} with {DESCRIPTION}."
     if result.resources_only:
-        return f"PASSED with resources alone: {result.policy} starts whole gangs on nodes with room in {inputs}."
-    return f"PASSED: {result.policy} keeps the rules in {inputs}."
+        return f"PASSED with resources alone: {result.policy} starts whole gangs on nodes with room in {tested}."
+    return f"PASSED: {result.policy} keeps the rules in {tested}."
+
+
+def _fault_text(policy: str, failure: Trial) -> str:
+    if not failure.broken:  # the message of a crash or a timeout is a whole sentence
+        return failure.messages[0]
+    first = failure.broken[0]
+    if first.rule is Check.PROPERTY:
+        return f"{policy} breaks the property {first.where}: {first.message}"
+    fault = _FAULTS.get(first.rule, f"returns a malformed placement ({first.rule.value})")
+    return f"{policy} {fault}. For {first.where}: {first.message}."
 
 
 def _gap_sentence(gap: Gap) -> str:
     """Return how often and how far the policy is below the optimum."""
     if not gap.compared:
         return "No cluster was compared with the optimum."
-    sample = f"the {counted(gap.compared, 'cluster')} that the solver checked"
+    sample = counted(gap.compared, "cluster")
     if not gap.suboptimal:
-        return f"It admits the optimal weight in all of {sample}."
+        return f"The policy starts as much as the optimum in all {sample} that were compared."
     return (
-        f"It admits less weight than the optimum in {gap.suboptimal:,} of {sample}. "
-        f"The mean gap is {percent(gap.mean)}, and the worst gap is {percent(gap.worst)}."
+        f"In {gap.suboptimal:,} of {sample}, the optimum starts more, because it may also choose other gangs. "
+        f"The policy falls short by {percent(gap.mean)} on average, and by {percent(gap.worst)} at worst."
     )
 
 
 def _packing_sentence(packing: Packing) -> str:
     """Return how often better packing would start more, or other gangs."""
-    assumed = ", if it takes gangs in order of submission" if packing.is_order_assumed else ""
+    examined = f"The solver also examined {packing.compared:,} of the clusters."
+    if not (packing.with_packing_loss or packing.with_passed_over):
+        return f"{examined} It found no case in which a better choice of nodes would start more work."
+    assumed = " That assumes that the policy takes gangs in order of submission." if packing.is_order_assumed else ""
     return (
-        f"It has a packing loss in {packing.with_packing_loss:,} of {counted(packing.compared, 'cluster')}, "
-        f"and passes over a gang in {packing.with_passed_over:,}{assumed}."
+        f"{examined} In {packing.with_packing_loss:,}, a better "
+        f"choice of nodes would start more work. In {packing.with_passed_over:,}, the policy passed over a gang that "
+        f"could have started.{assumed}"
     )
 
 
@@ -150,7 +186,8 @@ def _packing_witness_sentence(witness: PackingWitness) -> str:
         return ", ".join(f"{c.application}{f' x {c.count}' * (c.count > 1)} on {c.node}" for c in cells) or "nothing"
 
     return (
-        f"This {'minimal ' * witness.minimal}cluster loses {amount_text(loss.resource, loss.value)} by packing alone. "
+        f"In the {'minimal ' * witness.minimal}cluster below, the choice of nodes loses "
+        f"{amount_text(loss.resource, loss.value)}. "
         f"The policy puts {pods(witness.placement)}. With {pods(witness.repacked)}, "
         f"{series(list(loss.gangs), 3)} could start too."
     )
@@ -162,21 +199,22 @@ def _notes(result: FuzzRecord) -> Iterator[str]:
         clusters = counted(result.declared_partial, "cluster")
         yield f"In {clusters} the policy bound part of a gang and declared it as partial. That is not a violation."
     if result.evicting_calls:
-        yield f"It evicted pods in {result.evicting_calls:,} of {counted(result.calls, 'decision')}."
+        yield f"The policy evicted pods in {result.evicting_calls:,} of {counted(result.calls, 'decision')}."
     for check, count in result.counted.items():
-        inputs = f"In {count:,} of the clusters and histories"
+        inputs = f"In {count:,} of the tests,"
         if check is Check.NEEDLESS_EVICTION:
-            yield f"{inputs} it evicted pods that were not in the way. That is not a violation."
+            yield f"{inputs} the policy evicted pods that were not in the way. That is not a violation."
         else:
-            yield f"{inputs} it had a violation that it accepts: {check.value}."
+            yield f"{inputs} the policy had a violation that it declares as accepted: {check.value}."
     names = [each.name.lower() for each in result.untested if each is not Feature.FLAVORS]
     if result.resources_only:
         yield (
-            "Left out, to test only resources: quotas and other limits of queues, selectors, affinities, taints, "
+            "The test covers only resources. It leaves out quotas and other limits of queues, selectors, "
+            "affinities, taints, "
             "cordons, limits on pods per node, priorities, partly placed gangs, and all optional features."
         )
     elif names and not result.exhaustive:
-        yield f"Not tested, because the policy does not declare these features: {', '.join(names)}."
+        yield f"The clusters leave out the features that the policy does not declare as supported: {', '.join(names)}."
 
 
 def _failure_tables(failure: Trial) -> Iterator[Table]:

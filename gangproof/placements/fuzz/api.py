@@ -60,12 +60,35 @@ def fuzz(
     properties: Sequence[str | Callable[..., object]] = (),
     resources_only: bool = False,
 ) -> Fuzzed:
-    """Run a policy on generated clusters and histories, check each decision, and compare a sample with the optimum.
+    """Test a policy on random clusters and sequences of events.
 
-    The default is 3,000 random ``clusters``, with histories in proportion; ``exhaustive`` runs all small clusters.
-    ``output`` receives the smallest failing cluster, or else the witness of the worst gap. The trace of a failing
-    history is saved beside it. ``properties`` are functions or ``FILE.py:NAME``, which take a ``History``, or a cluster
-    and a placement. With ``resources_only``, the resources of the nodes are the only rule.
+    An independent validator checks every placement. After a failure, the input is shrunk to the smallest that still
+    fails. After a pass, some of the clusters are compared with the optimum.
+
+    Args:
+        policy: A function, `"FILE.py:NAME"`, `"exec:COMMAND"`, or the name of a bundled policy.
+        options: Options of the policy, such as `{"scoring_strategy": "MostAllocated"}`.
+        clusters: The number of random clusters, by default 3,000. The number of sequences of events grows with it.
+        seed: The seed of the clusters.
+        exhaustive: Whether to run all small clusters instead of random ones.
+        time_limit: The seconds after which the test ends as UNKNOWN.
+        output: A file that gets the smallest failing cluster, or else the one on which the policy is furthest from the
+            optimum. Failing events are saved beside it.
+        progress: A function that is called with the number of clusters so far.
+        properties: Your own rules, as functions or `"FILE.py:NAME"`. Each takes a cluster and a placement, or a
+            `History`.
+        resources_only: Whether the clusters have no quotas, selectors, taints or other rules besides the nodes'
+            resources.
+
+    Returns:
+        A result that is true if the policy passed, so a test can assert it. It has the `outcome`, any `failure` with
+        its `cluster`, and the `gap` to the optimum.
+
+    Example:
+        >>> def broken(cluster):
+        ...     return {("no such gang", "workers", "node1"): 1}
+        >>> gangproof.fuzz(broken, clusters=5).outcome.name
+        'VIOLATED'
     """
     if exhaustive and resources_only:
         raise UsageError("`resources_only` cannot be combined with `exhaustive`")

@@ -7,7 +7,7 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from gangproof.output.document import Block, Duration, Headline, Hint, Lines, Table, Timed
+from gangproof.output.document import Block, Headline, Hint, Lines, Table
 from gangproof.output.text import percent
 from gangproof.placements.launches.record import LaunchRecord
 from gangproof.placements.place.record import PlaceRecord
@@ -25,13 +25,15 @@ _SIZES: Final = {"gpu": "GPUs", VCORE: "CPUs", MEMORY: "memory"}
 
 
 def launches_document(result: LaunchRecord) -> Iterator[Block]:
-    """Yield a row for Ray and one for the optimum, their resources, and the difference in words."""
+    """Yield the difference in words, a row for Ray and one for the optimum, and their resources."""
+    for row in result.comparisons:
+        opening = f"Under {row.name}: " if result.others else ""
+        yield f"{opening}{summary(row, 'Ray')} {basis(row)}"
     yield _side_table(result)
     for row in result.comparisons:
         if result.others:
             yield f"Under {row.name}:"
         yield _resource_table(_sides(row))
-        yield f"{summary(row, 'Ray')} {basis(row)}"
     if any(row.placement.pending for row in result.comparisons):
         yield Hint(
             command="To see why demand is pending, run gangproof explain-pending",
@@ -55,7 +57,7 @@ def _notes(result: LaunchRecord) -> list[str]:
 def doubt_notes(doubts: Mapping[str, str], caveats: Sequence[Caveat]) -> list[str]:
     """Return a note for each doubt that no caveat states."""
     stated = {caveat.text for caveat in caveats}
-    return [f"unknown: {subject}: {why}" for subject, why in doubts.items() if why not in stated]
+    return [f"The answer is unknown for {subject}: {why}" for subject, why in doubts.items() if why not in stated]
 
 
 def _sides(result: LaunchRecord) -> dict[str, Launches]:
@@ -94,7 +96,7 @@ def _side_table(result: LaunchRecord) -> Table:
         gangs = f"{len(side.placement.admitted):,} of {side.gangs:,}"
         cost = "-" if side.launches.cost is None else _number(side.launches.cost)
         rows.append([side.name, gangs, *[cost] * has_costs, _nodes(side.launches) or "none"])
-    return Table(["policy", "gangs", *["cost"] * has_costs, "launches"], rows)
+    return Table(["policy", "gangs", *["cost"] * has_costs, "new nodes"], rows)
 
 
 def _resource_table(launches: Mapping[str, Launches]) -> Table:
@@ -110,15 +112,17 @@ def _resource_table(launches: Mapping[str, Launches]) -> Table:
 def best_launches_summary(result: PlaceRecord, launches: Launches) -> Iterator[Block]:
     """Yield how the answer of ``place`` begins: what is admitted, the new nodes and their resources."""
     status = "UNKNOWN" if result.doubts else result.status.value
-    admitted = f"{len(result.placement.admitted):,} of {counted(len(result.cluster.applications), 'gang')} admitted"
+    found = "" if result.status.value == "OPTIMAL" else " found"
+    gangs = counted(len(result.cluster.applications), "waiting gang")
+    admitted = f"the best placement{found} starts {len(result.placement.admitted):,} of {gangs}."
     if not result.weight_proven:
-        admitted += f", and at most {result.bound:,} can be"
-    lines = [f"To launch: {_nodes(launches) or 'none'}"]
+        admitted += f" Another placement may start up to {result.bound:,}."
+    lines = [f"New nodes to launch: {_nodes(launches) or 'none'}"]
     if launches.cost is not None:
         lines.append(f"Cost: {_number(launches.cost)}")
     if unproved := [phase.name for phase in result.phases if not phase.proven]:
-        lines.append(f"Not proved to be the best in: {', '.join(unproved)}")
-    yield Lines([Timed(Headline(f"{status}: {admitted}"), Duration(result.seconds, method=result.method)), *lines])
+        lines.append(f"A better placement may exist for these objectives: {', '.join(unproved)}")
+    yield Lines([Headline(f"{status}: {admitted}"), *lines])
     yield _resource_table({"": launches})
 
 
@@ -133,7 +137,7 @@ def summary(result: LaunchRecord, who: str) -> str:
         if result.doubts:
             return f"{text}. No placement is known to do better{unsure}."
         return (
-            f"{text}, the best possible."
+            f"{text}. No placement does better."
             if result.proven
             else f"{text}. No better placement was found, but one may exist."
         )
@@ -146,8 +150,8 @@ def basis(result: LaunchRecord) -> str:
     if result.shortfall is not None:
         return f"Ray {shortfall_text(result)}."
     if result.launches.cost is not None:
-        return "Launches are compared by their prices."
-    return "Without prices, launches are compared by GPUs, then CPUs, memory and nodes."
+        return "New nodes are compared by their prices."
+    return "The input has no prices, so fewer new GPUs count as better, then fewer CPUs, less memory and fewer nodes."
 
 
 def shortfall_text(result: LaunchRecord) -> str:

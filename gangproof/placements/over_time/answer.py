@@ -15,14 +15,20 @@ from reference.simulation.estimates import Estimate
 from reference.simulation.jobs import JobState
 
 _MAX_LABEL = 24
+_LEGEND = (
+    "The wait runs from a job's arrival to its start, and completion to its finish. Both are means over the jobs. "
+    "99 % of the jobs wait no longer than the p99 wait. The slowdown is a job's completion time divided by its run "
+    "time."
+)
 
 
 def over_time_document(result: OverTimeRecord) -> Iterator[Block]:
     """Yield the table, what it means, the waits by queue, the charts of the first seed, and the caveats."""
     from gangproof.placements.figures.over_time import timelines, waits
 
-    yield Headline(_headline(result))
+    yield Lines([Headline(_headline(result)), _best_and_worst(result)])
     yield from _tables(*columns(result))
+    yield _LEGEND
     yield Lines(list(notes(result)))
     yield _queue_table(result)
     runs = [(row.label, row.first.run.jobs) for row in result.policies]
@@ -49,15 +55,30 @@ def _tables(head: list[str], rows: list[list[str]]) -> Iterator[Table]:
 def _headline(result: OverTimeRecord) -> str:
     """Return what was simulated."""
     jobs, seeds = result.policies[0].samples[0].metrics.submitted, result.seeds
-    which = f"seed {seeds[0]}" if len(seeds) == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
-    parts = [f"{counted(jobs, 'job')} on {counted(len(result.snapshot.nodes), 'node')}", which]
-    common = (
+    text = f"gangproof simulated {counted(jobs, 'job')} on {counted(len(result.snapshot.nodes), 'node')}"
+    text += f", with the seeds {seeds[0]} to {seeds[-1]}." if len(seeds) > 1 else "."
+    common = dict.fromkeys(
         f"{n}={value}" for row in result.policies for n, value in row.first.options.items() if n not in row.own_options
     )
-    parts += dict.fromkeys(common)
+    if common:
+        text += f" The policies have {series(common, len(common))}."
     if result.skipped_rows:
-        parts.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
-    return unknown_text(result.doubts) + ", ".join(parts)
+        text += f" It skipped {counted(result.skipped_rows, 'row')} of the trace."
+    return unknown_text(result.doubts) + text
+
+
+def _best_and_worst(result: OverTimeRecord) -> str:
+    """Means are comparable only if all jobs finish under every policy, and by the same rules."""
+    if any(row.unfinished.mean or row.dropped_rules for row in result.policies):
+        return ""
+    means = {row.label: row.completion.mean for row in result.policies if row.completion}
+    if len(means) < 2:
+        return ""
+    least, most = min(means.values()), max(means.values())
+    if least == most:
+        return "On average, jobs finish equally soon under all these policies."
+    first, last = (series([label for label in means if means[label] == mean], 3) for mean in (least, most))
+    return f"On average, a job finished {span(least)} after its arrival under {first}, and {span(most)} under {last}."
 
 
 def columns(result: OverTimeRecord) -> tuple[list[str], list[list[str]]]:
@@ -143,10 +164,13 @@ def notes(result: OverTimeRecord) -> Iterator[Block]:
     if len(result.seeds) > 1:
         yield "Figures are means over the seeds, with 95 % confidence intervals."
     elif drawing := [policy.label for policy in result.policies if policy.first.has_drawn_ties]:
-        statement = f"Ties fall at random under {series(drawing)}, and this is one draw"
-        yield Hint(statement, command="--seeds 10 gives means", python="seeds=10 gives means")
+        statement = f"Under {series(drawing)}, ties between nodes are broken at random, and this is only one run"
+        yield Hint(statement, command="--seeds 10 gives the mean of ten", python="seeds=10 gives the mean of ten")
     if len({row.unfinished.mean for row in result.policies}) > 1:
-        yield "The policies finish different numbers of jobs, and the means leave out the others. Compare with care."
+        yield (
+            "The policies finish different numbers of jobs, and the means cover only those jobs. A policy may look "
+            "better because it finishes fewer."
+        )
     for row in result.policies:
         if failed := [job for job in row.first.run.jobs if job.state is JobState.FAILED]:
             example = f"{failed[0].name}: {failed[0].reason}"
@@ -160,19 +184,29 @@ def notes(result: OverTimeRecord) -> Iterator[Block]:
             yield f"A policy with other quotas or rules is measured against its own optimum: {series(others)}."
         resuming = [row.label for row in result.policies if any(each.metrics.preemptions for each in row.samples)]
         if resuming:
-            yield f"There is no excess for {series(resuming)}: jobs that resume after preemption can beat that optimum."
+            yield (
+                f"There is no excess for {series(resuming)}, because jobs that resume after preemption can beat that "
+                "optimum."
+            )
         if any(row.gap is None and row.label not in resuming for row in result.policies):
-            yield "A policy has no excess if it finishes other jobs than optimal, or ignores a rule such as topology."
+            yield (
+                "The table shows no excess for a policy that finishes other jobs than optimal, or ignores a rule "
+                "such as topology."
+            )
 
 
 def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None = None) -> Block:
     """Return what the excess refers to. ``unit`` is that of the table above it."""
     time = f"{float(bound / unit[1]):,.1f} {unit[0]}" if unit else span(bound)
     if is_proved:
-        return f"The excess is over the least mean completion time without preemption, {time}."
+        return (
+            f"The excess is how far a policy's mean completion time lies above {time}, the least that is possible "
+            "without preemption."
+        )
     return Hint(
-        "The optimum is not proved, so each excess is a range. Without preemption, the least mean completion time lies "
-        f"between the proved bound of {time} and that of optimal",
+        "The excess is how far a policy's mean completion time lies above the least that is possible without "
+        f"preemption. That optimum is not proved, so each excess is a range. The optimum is between {time} and the "
+        "time in the row optimal",
         command="a larger --time-limit may narrow the range",
         python="a larger time_limit may narrow the range",
     )

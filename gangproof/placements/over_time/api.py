@@ -55,14 +55,44 @@ def compare_over_time(
     columns: Mapping[str, str] | None = None,
     jobs_csv: StrPath | None = None,
 ) -> ComparedOverTime:
-    """Simulate each policy, by default the cluster's own, on the same jobs with ``seeds`` seeds from ``seed`` on.
+    """Simulate the same jobs under several policies, and compare how long they wait.
 
-    ``order`` and ``strict`` apply to the policies that have them, and ``options`` to all but ``optimal``. A policy has
-    its own options as ``"easy:backfill=none,any"`` or ``("easy", {"backfill": ["none", "any"]})``, with a row for each
-    combination. The option ``config`` is a file, or its objects, and replaces a reference scheduler's configuration.
-    A dictionary such as ``{"today": "kueue", "strict": "kueue:config=strict.yaml"}`` gives each row a name.
-    Such grids and several seeds run on a ``backend`` of `sweep`. ``progress`` gets the finished and the
-    total number of runs. The other arguments are those of `simulate_cluster`.
+    Args:
+        cluster: The cluster, as for `compare`, or a trace of jobs. A trace needs `nodes`, unless it states its machine.
+        policies: Policies as for `compare`, by default the cluster's own scheduler. `"optimal"` adds the best schedule.
+            A dictionary such as `{"today": "kueue", "strict": "kueue:config=strict.yaml"}` gives each row a name.
+        trace: The jobs with their arrivals and durations, as a file or a table. By default they are the cluster's own.
+        settings: A JSON file or a dictionary with failures, prices, an autoscaler or a generator of jobs.
+        seed: The first random seed.
+        seeds: The number of seeds. With several, the figures are means.
+        options: Options for all policies but `optimal`.
+        order: The order in which a heuristic takes the gangs: `"fifo"`, `"size"` or `"density"`.
+        strict: Whether a gang that cannot start blocks the gangs behind it.
+        time_limit: The seconds for the policy `optimal`, by default 60.
+        steps_per_second: The training steps that a job of a Gavel trace makes in a second.
+        throughputs: A table with the steps per second of each type of Gavel job.
+        gpu_type: The GPU type to use from `throughputs`. The default is the nodes' model.
+        system: The scheduler whose gangs are read, such as `"volcano"`. By default it is the one with waiting gangs.
+        backend: Where several seeds or settings run: `"loky"` (local processes), `"ray"` or `"dask"`.
+        workers: The number of local processes, by default one for each core.
+        address: The address of a Ray or Dask cluster.
+        progress: A function that is called with the numbers of finished runs and of all runs.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column and unit of each field of a trace, such as `{"duration": "run:min"}`.
+        jobs_csv: A file that gets a row for each job.
+
+    Returns:
+        The comparison, whose `rows` have one entry for each policy and seed. `queue_rows` and `job_rows` break those
+        down.
+
+    Example:
+        >>> jobs = [
+        ...     {"name": "long", "arrival_s": 0, "duration_s": 100, "gpus": 4},
+        ...     {"name": "short", "arrival_s": 0, "duration_s": 10, "gpus": 4},
+        ... ]
+        >>> study = gangproof.compare_over_time(jobs, ["first-fit", "shortest-first"], nodes="1:gpu=4")
+        >>> [(row["policy"], row["wait_ms"]) for row in study.rows]
+        [('first-fit', 50000.0), ('shortest-first', 5000.0)]
     """
     check_limits(time_limit=time_limit, steps_per_second=steps_per_second, workers=workers)
     if not (hasattr(seeds, "__index__") and 1 <= seeds <= MAX_SEEDS):

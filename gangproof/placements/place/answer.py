@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from gangproof.output.document import Block, Details, Duration, Headline, Lines, Table, Timed
+from gangproof.output.document import Block, Details, Headline, Hint, Lines, Table
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.output.text import percent
 from gangproof.placements.json import MOVE, PHASE, SNAPSHOT, SOLUTION, SnapshotSummary, owned_pending, summarise
@@ -16,11 +16,12 @@ from gangproof.placements.wording.placement import (
     incomplete_gangs,
     placement_tables,
     release_line,
+    started_text,
     validation_line,
 )
-from gangproof.runtime.english import plural
-from reference.errors import sample
-from solver_placement.answer import Phase
+from gangproof.runtime.english import counted
+from reference.errors import series
+from solver_placement.answer import Phase, Status
 from solver_placement.objectives.amount import AMOUNT, without_resource
 from solver_placement.objectives.names import DEFAULT
 
@@ -28,9 +29,7 @@ from solver_placement.objectives.names import DEFAULT
 def place_document(result: PlaceRecord) -> Iterator[Block]:
     """Yield the status and the bounds, or for Ray the new nodes, and then the placement."""
     if result.launches is None:
-        yield Lines(
-            [Timed(Headline(_headline(result)), Duration(result.seconds, method=result.method)), *_objectives(result)]
-        )
+        yield Lines([Headline(_headline(result)), *_objectives(result), _next_step(result)])
     else:
         yield from best_launches_summary(result, result.launches)
     yield node_figure(result.cluster, {"the solver": result.placement}, result.snapshot)
@@ -45,22 +44,51 @@ def place_document(result: PlaceRecord) -> Iterator[Block]:
 
 
 def _headline(result: PlaceRecord) -> str:
-    most = f" of at most {result.bound}" if any(phase.counts_weight for phase in result.phases) else ""
-    started = f"weight {result.objective.weight}{most}"
-    counted = next((phase for phase in result.phases if phase.counts_starts), None)
-    if counted and counted.resource:
-        started = f"{_figure(counted, counted.value)} of at most {_figure(counted, counted.bound)}"
-    least = f" of at least {result.nodes_bound}" if any(phase.name == "nodes" for phase in result.phases) else ""
-    nodes = result.objective.nodes
-    gangs = len(result.placement.admitted) + len(result.placement.pending)
-    opening = f"{result.status.value if result.is_valid else 'INVALID'}:"
-    if result.is_valid and result.doubts:
-        opening = f"UNKNOWN: the input says too little to place {sample(list(result.doubts), 3)}. As it was read:"
-    return (
-        f"{opening} {started} "
-        f"(gap {percent(result.gap)}), {nodes} {plural('node', nodes)}{least}; "
-        f"{len(result.placement.admitted)} of {gangs} gangs admitted"
-    )
+    started = started_text(result.placement)
+    if not result.is_valid:
+        return f"INVALID: the solver's placement starts {started}, but it breaks a rule."
+    if result.doubts:
+        gangs = series(result.doubts, 3)
+        return f"UNKNOWN: the input says too little to place {gangs}. With what it says, the solver starts {started}."
+    if not (result.placement.admitted or result.placement.pending or result.placement.moves):
+        return f"{result.status.value}: there is nothing to place, because no gang is waiting."
+    found = "" if result.status is Status.OPTIMAL else " found"
+    return f"{result.status.value}: the best placement{found} starts {started}."
+
+
+def _default_objectives(result: PlaceRecord) -> Iterator[str]:
+    """Say what the solver has proved about the amount that starts, and about the number of nodes."""
+    starts = next(phase for phase in result.phases if phase.counts_starts)
+    has_weights = any(gang.weight != 1 for gang in result.cluster.applications)
+
+    def amount(value: int) -> str:
+        if starts.resource:
+            return amount_text(starts.resource, value)
+        return f"a weight of {value:,}" if has_weights else counted(value, "gang")
+
+    if not starts.proven:
+        yield (
+            f"It starts {amount(starts.value)}. Another placement may start up to {amount(starts.bound)}, "
+            f"so the gap is at most {percent(starts.gap)}."
+        )
+    elif starts.resource or has_weights:
+        yield f"It starts {amount(starts.value)}, and no placement starts more."
+    elif result.placement.pending:
+        yield "No placement starts more gangs."
+    nodes = next((phase for phase in result.phases if phase.name == "nodes"), None)
+    if nodes and nodes.value > 1 and starts.proven:
+        yield (
+            "No equally good placement needs fewer nodes."
+            if nodes.proven
+            else f"As few as {counted(nodes.bound, 'node')} may be enough."
+        )
+
+
+def _next_step(result: PlaceRecord) -> Block:
+    if result.status is Status.OPTIMAL or not result.is_valid:
+        return ""
+    statement = "The search ended before it could prove that this placement is the best"
+    return Hint(statement, command="a larger --time-limit may help", python="a larger time_limit may help")
 
 
 def _figure(phase: Phase, value: int) -> str:
@@ -74,12 +102,14 @@ def _objectives(result: PlaceRecord) -> Iterator[str]:
     elif without_resource([phase.name for phase in result.phases]) not in (DEFAULT, (AMOUNT, "nodes")):
         shown = (
             f"{AMOUNT if p.resource else p.name} {_figure(p, p.value)} "
-            f"({'at most' if p.sense == 'maximise' else 'at least'} {_figure(p, p.bound)})"
+            + ("(proved best)" if p.proven else f"({_figure(p, p.bound)} may be possible)")
             for p in result.phases
         )
-        yield f"Objectives in order: {', '.join(shown)}"
+        yield f"The objectives, most important first: {', '.join(shown)}."
+    else:
+        yield from _default_objectives(result)
     if result.launched:
-        yield "To launch: " + ", ".join(f"{count} {kind}" for kind, count in result.launched.items())
+        yield "New nodes to launch: " + ", ".join(f"{count} {kind}" for kind, count in result.launched.items())
 
 
 def _placed_snapshot(result: PlaceRecord) -> SnapshotSummary:

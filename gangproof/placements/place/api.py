@@ -57,7 +57,9 @@ def _with_objective_named(caveat: Caveat, objectives: Sequence[str]) -> Caveat:
         if Feature(caveat.subject) in features:
             earlier = without_resource(decisive(objectives or DEFAULT))
             names = (name, *earlier) if name == "priority" else (*earlier, name)
-            text = f"the objectives leave out the {caveat.subject}: use the objectives `{','.join(names)}`"
+            text = (
+                f"this placement ignores the {caveat.subject}; to include that, use the objectives `{','.join(names)}`"
+            )
             return replace(caveat, text=text)
     return caveat
 
@@ -115,13 +117,42 @@ def place(
     nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
 ) -> Placed:
-    """Compute the best placement of the waiting gangs.
+    """Find the best possible placement of the waiting gangs, whatever the scheduler would do.
 
-    ``launch`` adds nodes of the input's node types if that admits more. It is on by default, except for a bare
-    `Cluster`, whose placement then names only its own nodes. ``watch`` reports progress and can stop the search.
-    Without ``raise_if_invalid``, a placement that fails validation is returned with its ``refusals``.
-    Files for Ray's autoscaler are detected. A table of jobs, and the ``resource`` of the objective ``amount``, are
-    given as for `compare`.
+    By default, the solver starts as many gangs as possible (for a table of jobs, as many GPUs), and then uses as few
+    nodes as possible. It evicts no pod.
+
+    Args:
+        cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
+            a DataFrame or a list of dictionaries).
+        time_limit: The seconds after which the best placement so far is returned.
+        method: How the solver searches: `"auto"`, `"patterns"`, `"nodes"`, `"search"`, `"greedy"` or `"relaxation"`.
+        gap: Stop once the placement is proved to be this close to the best, such as `"0.1%"`.
+        steps: Stop a search after this many steps. Unlike a time limit, this gives repeatable results.
+        objectives: What makes a placement best, most important first, such as `["admission", "nodes"]`.
+        gangs: Place only these gangs.
+        seed: The solver's random seed.
+        system: The scheduler whose gangs are read, such as `"volcano"`. By default it is the one with waiting gangs.
+        gang_seed: The seed that groups the pods of Alibaba's openb trace into gangs.
+        shared_gpus: Whether the pods of an openb trace keep their fractions of a GPU. By default they are rounded up.
+        launch: Whether new nodes of the input's node types may be added. By default they may, unless `cluster` is a
+            `Cluster`.
+        watch: A `solver_placement.Watch`, which reports progress and can stop the search.
+        raise_if_invalid: Whether a placement that breaks a rule raises an error. Otherwise its `refusals` list the
+            rules.
+        resource: The resource in which amounts are measured, such as `"gpu"`. The default is GPUs, or else the scarcest
+            resource.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
+
+    Returns:
+        The `placement`, its `status` (OPTIMAL if no placement is better), a `bound` on any other placement, and `rows`
+        with one entry for each gang.
+
+    Example:
+        >>> best = gangproof.place(gangproof.example("greedy-loses"))
+        >>> best.status.value, sorted(best.placement.admitted)
+        ('OPTIMAL', ['train', 'tune'])
     """
     check_limits(time_limit=time_limit, steps=steps)
     check_choice("method", method, solver_placement.METHODS)

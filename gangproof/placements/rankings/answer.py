@@ -24,7 +24,9 @@ from gangproof.runtime.english import counted
 from reference.errors import one_line, series
 from reference.framework.registry import is_external
 
-_WORST_INPUTS: Final = "Each policy's worst input found is saved; a worse one may exist. To repeat one:"
+_WORST_INPUTS: Final = (
+    "The worst workload found for each policy is saved, although a worse one may exist. To look at one, run:"
+)
 _SHOWN_CAVEATS: Final = 3
 _SHOWN_OWN_POLICIES: Final = 2
 
@@ -37,7 +39,7 @@ def ranking_document(ranking: RankingRecord, *, verbose: bool = False) -> Iterat
     if ranking.samples:
         yield Figure("The loss of each policy in each workload", lambda: _plot(ranking))
         yield _ranking_table(ranking, verbose=verbose)
-        yield _scope(ranking, verbose=verbose)
+        yield from _scope(ranking, verbose=verbose)
     if command := _worst_command(ranking):
         yield Section(_WORST_INPUTS, [Code(command)])
     caveats = doubts_first(ranking.caveats)
@@ -56,14 +58,16 @@ def _plot(ranking: RankingRecord) -> str:
 def _sentences(ranking: RankingRecord) -> Iterator[str]:
     """Yield any doubt about the model, the loss of the subject and what does better, and the other limits."""
     if causes := list(dict.fromkeys(cause.removesuffix(".") for cause in ranking.doubts.values())):
-        more = f" (and {counted(len(causes) - 1, 'more doubt')})" if causes[1:] else ""
+        more = f" (and {counted(len(causes) - 1, 'more reason')})" if causes[1:] else ""
         yield one_line(f"What {ranking.subject} really does is unknown: {causes[0]}{more}.")
-        yield "The loss and the advice below are those of the model, and may not apply."
+        yield "The figures and the advice below come from gangproof's model, and may not apply to your cluster."
     if ranked := [policy for policy in ranking.policies if policy.rank]:
         yield from _losses(ranking, ranked)
     for policy in ranking.policies:
         if policy.failure:
-            yield one_line(f"INVALID, and not ranked: {policy.name}: {' '.join(policy.failure.splitlines())}")
+            yield one_line(
+                f"INVALID: {policy.name} is not ranked, because it failed: {' '.join(policy.failure.splitlines())}"
+            )
     if ranking.ended_by and ranking.samples:
         yield f"The {ranking.ended_by} ended the run early, with {counted(ranking.samples, 'workload')} done."
     elif ranking.ended_by:
@@ -78,7 +82,10 @@ def _losses(ranking: RankingRecord, ranked: list[RankedPolicy]) -> Iterator[str]
     if subject.optimal_samples == ranking.samples:
         yield f"{subject.name} starts every gang in {counted(ranking.samples, 'random workload')} that fit."
     elif subject.worst_loss:
-        yield f"{subject.name} leaves {_mean(subject)} of the requested {resource} waiting, although all would fit."
+        yield (
+            f"On average, {subject.name} leaves {_mean(subject)} of the requested {resource} waiting, "
+            "although all would fit."
+        )
     else:
         yield f"{subject.name} starts all requested {resource}, but leaves other gangs waiting that would fit."
     yield from _held_back(subject)
@@ -87,13 +94,16 @@ def _losses(ranking: RankingRecord, ranked: list[RankedPolicy]) -> Iterator[str]
     for policy in filter(None, (advice, *own[:_SHOWN_OWN_POLICIES])):
         excess = policy.excess_over(subject)
         wins = f"{sum(share < 0 for share in excess):,} of {counted(ranking.samples, 'workload')}"
-        yield f"{policy.name} leaves {_mean(policy)}: less in {wins}, more in {sum(share > 0 for share in excess):,}."
+        yield (
+            f"{policy.name} leaves {_mean(policy)} waiting. It does better in {wins}, and worse in "
+            f"{sum(share > 0 for share in excess):,}."
+        )
         if policy.setting:
-            yield f"For that, {policy.setting}."
+            yield f"To get that result, {policy.setting}."
     # The table would suggest a setting that stands above the advised one.
     above = takewhile(lambda policy: policy not in (advice, subject), shown_policies(ranking))
     if harmful := [policy.name for policy in above if policy.policy == subject.policy and does_harm(policy, subject)]:
-        yield f"Not advised, because other gangs then wait: {series(harmful, 3)}."
+        yield f"gangproof does not advise {series(harmful, 3)}, because other gangs would then wait."
     for policy in ranked:
         if is_external(policy.policy) and not policy.started:
             yield f"{policy.name} starts no gang at all. {nothing_placed_hint(ranking.snapshot)}"
@@ -103,7 +113,10 @@ def _held_back(policy: RankedPolicy) -> Iterator[str]:
     if held := sum(sample.held_back for sample in policy.samples):
         share = Fraction(held, sum(sample.waiting for sample in policy.samples))
         part = "all" if share == 1 else percent(share)
-        yield f"Its own rules cause {part} of that, not its packing. Another policy may rank higher by ignoring them."
+        yield (
+            f"The scheduler's rules, such as quotas or fair shares, cause {part} of that loss. Another policy may "
+            "rank higher only because it ignores those rules."
+        )
         yield one_line(f"For example, {policy.held_back_example}.")
 
 
@@ -114,7 +127,7 @@ def _mean(policy: RankedPolicy) -> str:
 
 def _ranking_table(ranking: RankingRecord, *, verbose: bool = False) -> Table:
     """Return a row for each policy."""
-    head = ["policy", "rank", "mean loss, %", "worst", "gangs waiting"]
+    head = ["policy", "rank", "mean loss, %", "worst, %", "gangs waiting"]
     if is_searched := any(policy.worst_case for policy in ranking.policies):
         head.insert(-1, "searched")
     rows = []
@@ -133,18 +146,24 @@ def _share(value: Fraction | None) -> str:
     return "-" if value is None else percent(value).removesuffix(" %").rjust(len("100.0"))
 
 
-def _scope(ranking: RankingRecord, *, verbose: bool = False) -> Hint:
+def _scope(ranking: RankingRecord, *, verbose: bool = False) -> list[Block]:
     """Return what was measured, and what was not."""
     hidden = 0 if verbose else len(ranking.policies) - len(shown_policies(ranking))
-    variants = f"{counted(hidden, 'tied variant')} of +pack"
-    return Hint(
-        f"{counted(ranking.samples, 'random workload')} of your {counted(ranking.shapes, 'job shape')}, seed "
-        f"{ranking.seed}. Each is one burst onto your {counted(len(ranking.snapshot.nodes), 'idle node')}, and fills "
-        f"{percent(ranking.fill)} of the {resource_noun(ranking.resource)} on average. For throughput and waiting "
-        "times, use `simulate`. Equal ranks cannot be told apart",
-        command=f"--verbose adds {variants}" if hidden else "",
-        python=f"the rows also have {variants}" if hidden else "",
-    )
+    variants = counted(hidden, "similar setting")
+    resource = resource_noun(ranking.resource)
+    return [
+        f"gangproof tried {counted(ranking.samples, 'random workload')}, made of copies of your "
+        f"{counted(ranking.shapes, 'job')}. Each workload arrives at once on your "
+        f"{counted(len(ranking.snapshot.nodes), 'idle node')}, and asks for {percent(ranking.fill)} of the {resource} "
+        f"on average. The loss is the share of the requested {resource} that the policy leaves waiting. Policies share "
+        "a rank if their difference may be chance.",
+        f"The seed is {ranking.seed}, and ± gives the 95 % confidence interval." if verbose else "",
+        Hint(
+            command="To compare waiting times, run `gangproof simulate`"
+            + f". --verbose adds {variants}" * bool(hidden),
+            python="To compare waiting times, call `compare_over_time`" + f". The rows add {variants}" * bool(hidden),
+        ),
+    ]
 
 
 def _worst_command(ranking: RankingRecord) -> str | None:

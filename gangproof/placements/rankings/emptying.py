@@ -41,7 +41,7 @@ def emptied(cluster: Cluster) -> Cluster:
     caveats = list(cluster.caveats)
     for name, hold in cluster.on_hold().items():
         if name not in gangs:
-            text = f"no workload has it, because it is on hold: {hold}"
+            text = f"the random workloads leave it out, because it is on hold: {hold}"
             caveats.append(Caveat("not drawn", text, name, effects=Effect.NONE))
     if rigid != gangs:
         caveats.append(Caveat("elastic gangs", "each gang asks only for its minimum of pods", effects=Effect.NONE))

@@ -73,7 +73,9 @@ def line_up(
 
 def _check_shapes(cluster: Cluster, snapshot: Cluster) -> None:
     if not cluster.nodes:
-        raise InputError("no workload can be drawn, because the input has no nodes", "")
+        raise InputError("gangproof cannot make random workloads, because the input has no nodes", "")
     if not cluster.applications:
         holds = (f"; {name} is on hold: {why}" for name, why in snapshot.on_hold().items())
-        raise InputError(f"no workload can be drawn, because no gang of the input waits or runs{next(holds, '')}", "")
+        raise InputError(
+            f"gangproof cannot make random workloads, because no gang of the input waits or runs{next(holds, '')}", ""
+        )

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from gangproof.output.document import Block, Duration, Headline, Lines, Table, Timed
+from gangproof.output.document import Block, Headline, Hint, Lines, Table
 from gangproof.output.json_views import DIAGNOSTICS, At, View
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owned_pending, summarise
 from gangproof.placements.schedule.record import ScheduleRecord
@@ -16,6 +16,7 @@ from gangproof.placements.wording.placement import (
     incomplete_gangs,
     placement_tables,
     release_line,
+    started_text,
     validation_line,
 )
 from gangproof.runtime.english import counted
@@ -31,10 +32,15 @@ def schedule_document(result: ScheduleRecord, *, edition: object = None) -> Iter
     yield node_figure(result.cluster, {result.policy: result.placement}, result.snapshot)
     yield from placement_tables(result.snapshot, result.placement)
     if not result.refusals:
-        yield Table(("left pending", "because"), list(_left_over(result)), may_be_cut=True)
+        yield Table(("pods left pending", "why"), list(_left_over(result)), may_be_cut=True)
     if result.policy == "volcano":
         yield from _fair_shares(result)
     yield from incomplete_gangs(result.snapshot, result.placement)
+    if result.placement.pending and not result.refusals:
+        yield Hint(
+            command="To see whether a better placement exists, run `gangproof compare` on this input",
+            python="To see whether a better placement exists, call `gangproof.compare`",
+        )
     yield caveat_list(result.caveats)
     yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
@@ -43,18 +49,20 @@ def schedule_document(result: ScheduleRecord, *, edition: object = None) -> Iter
 def _headline(result: ScheduleRecord, edition: object) -> Iterator[Block]:
     """Yield how many gangs are admitted, and which of them may not start now."""
     cluster, placement = result.snapshot, result.placement
-    policy = result.policy if edition is None else f"{result.policy}, edition {edition}"
-    admitted = f"{len(placement.admitted)} of {len(placement.admitted) + len(placement.pending)} gangs admitted"
-    if placement.nodes_used():
-        summary = f"{admitted} on {counted(placement.nodes_used(), 'node')}"
-    else:
-        summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
+    policy = result.policy if edition is None else f"{result.policy} (version {edition})"
     opening = UNKNOWN_OPENING if result.is_unknown else ""
-    yield Timed(Headline(f"{opening}{policy}: {summary}"), Duration(result.seconds))
+    if placement.admitted or placement.pending:
+        yield Headline(f"{opening}{policy} starts {started_text(placement)}.")
+    else:
+        yield Headline(f"{opening}{policy} has nothing to start, because no gang is waiting.")
+    if not cluster.nodes:
+        yield "The cluster has no nodes."
     if result.doubts:
         gangs = list(result.doubts)
         cause = result.doubts[gangs[0]]
-        ending = "; see the caveats" if any(caveat.text == cause for caveat in result.caveats) else f": {cause}"
+        ending = (
+            ". The notes at the end say why" if any(caveat.text == cause for caveat in result.caveats) else f": {cause}"
+        )
         yield f"It is unknown whether {sample(gangs, 3)} can start now{ending}."
     failing = {each.gang for each in result.caveats if each.code is CaveatCode.DEADLINE}
     for gang, earlier in result.after_timeouts.items():
@@ -87,7 +95,7 @@ def _left_over(result: ScheduleRecord) -> Iterator[tuple[str, str]]:
     for app in (each for each in result.cluster.applications if each.name in admitted):
         for group in app.task_groups:
             if (left := group.max_pods - placed[app.name, group.name]) > 0:
-                why = f"{left} of {counted(group.max_pods, 'pod')} not placed; the scheduler's minimum is met"
+                why = f"{left} of {counted(group.max_pods, 'pod')} not placed, but the gang has its minimum"
                 yield f"{app.name}/{group.name}", why
 
 

@@ -17,6 +17,7 @@ from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.output.answer import Json
 from gangproof.placements.policy_grid import one_setting
+from gangproof.placements.queue_ties import QueueTies, queue_ties
 from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
 from gangproof.placements.schedule.ray_answer import Autoscaled
 from gangproof.placements.schedule.record import ScheduleRecord
@@ -52,10 +53,28 @@ def schedule(
     nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
 ) -> Scheduled | Autoscaled:
-    """Predict which gangs start, where they run, and which pods are evicted. The default policy is the cluster's own.
+    """Predict which gangs start, where they run, and which pods are evicted.
 
-    Files with node types and demand of Ray get the policy ``ray`` and return `Autoscaled`. A table of jobs is
-    given as for `compare`.
+    Args:
+        cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
+            a DataFrame or a list of dictionaries).
+        policy: A name such as `"volcano"`, `"FILE.py:NAME"`, or a function. The default is the cluster's own scheduler.
+        options: Options of the policy, such as `{"scoring_strategy": "MostAllocated"}`.
+        system: The scheduler whose gangs are read, such as `"volcano"`. By default it is the one with waiting gangs.
+        gang_seed: The seed that groups the pods of Alibaba's openb trace into gangs.
+        shared_gpus: Whether the pods of an openb trace keep their fractions of a GPU. By default they are rounded up.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
+
+    Returns:
+        The `placement`, with the `admitted` gangs and the reason for each `pending` one, and `rows` with one entry for
+        each gang. `doubts` names the gangs whose start is unknown. For Ray's node types and demand, the result has the
+        autoscaler's decision as `reply`.
+
+    Example:
+        >>> placement = gangproof.schedule(gangproof.example("greedy-loses")).placement
+        >>> placement.admitted, list(placement.pending)
+        (('tune',), ['train'])
     """
     policy, options = one_setting(policy, options)
     policy = policy_name(policy, RAY)
@@ -82,18 +101,19 @@ def schedule(
         notes += (*quota_races(snapshot, run), *partial_starts(snapshot, run, scheduler))
         notes += (*pending_timeouts(snapshot, run, scheduler), *early_deadlines(snapshot, run, scheduler, later))
         notes += lost_victims(snapshot, run, scheduler)
+    ties = QueueTies({}) if refusals else queue_ties(snapshot, run, scheduler)
     return Scheduled(
         run.policy,
         run.placement,
         run.log,
-        (*run.caveats, *notes),
+        (*run.caveats, *notes, *ties.caveats),
         cluster=run.cluster,
         snapshot=snapshot,
         refusals=refusals,
         findings=run.findings,
         seconds=seconds,
         after_timeouts=later,
-        doubts=input_doubts(snapshot, run.placement) | doubts_of(statuses),
+        doubts=ties.doubts | input_doubts(snapshot, run.placement) | doubts_of(statuses),
         warnings=loaded.warnings_with(run.caveats),
     )
 

@@ -7,10 +7,11 @@ from typing import Final, Literal
 
 from gangproof.analysis.profiles.releases import Release
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Duration, Headline, Hint, Table, Timed
+from gangproof.output.document import Block, Headline, Hint, Table
 from gangproof.output.rows import Row
 from gangproof.placements.wording.placement import UNKNOWN_OPENING, caveat_list, release_line, validation_line
 from gangproof.runtime.diagnostic import Diagnostic, DiagnosticJson, diagnostics_json
+from gangproof.runtime.english import counted
 from reference.cluster import Caveat
 from reference.cluster.reasons import CaveatCode
 from reference.schedulers.ray.dynamics import request_name
@@ -19,8 +20,8 @@ from reference.schedulers.ray.reply import ReplyJson, SchedulingReply, reply_jso
 from reference.schedulers.ray.request import Counted, ResourceRequest
 
 _CHOICE: Final = (
-    "Ray chooses among the types that fit by labels, by sparing GPUs, and by the kinds of resource that are requested. "
-    "Then the least used resource decides: a type loses if it leaves one wholly unused."
+    "Among the node types that fit, Ray prefers those that match the requested labels, have no needless GPUs, and "
+    "have the requested kinds of resource. It then takes the type whose least used resource would be fullest."
 )
 _NAMES: Final = {
     NodeStatus.TO_LAUNCH: "new",
@@ -88,15 +89,15 @@ class Autoscaled(Answer):
         reply = self.reply
         launched = sum(reply.to_launch.values())
         opening = UNKNOWN_OPENING if self.is_unknown else ""
-        decision = f"{launched} to launch, {len(reply.to_terminate)} to terminate"
-        yield Timed(Headline(f"{opening}ray: {decision}"), Duration(self.seconds))
-        yield Table(("node", "type", "demand"), _node_rows(reply), may_be_cut=True)
+        decision = f"launches {counted(launched, 'node')} and terminates {len(reply.to_terminate):,}"
+        yield Headline(f"{opening}Ray's autoscaler {decision}.")
+        yield Table(("node", "type", "demand that it serves"), _node_rows(reply), may_be_cut=True)
         if any(node.status is NodeStatus.TO_LAUNCH and any(node.scheduled) for node in reply.nodes):
             yield _CHOICE
         gone = [(n.instance or "not launched", n.node_type, n.cause.value) for n in reply.to_terminate if n.cause]
         yield Table(("terminated", "type", "because"), gone, may_be_cut=True)
         if infeasible := list(_infeasible(reply)):
-            yield Table(("infeasible", "demand"), infeasible, may_be_cut=True)
+            yield Table(("cannot be served", "demand"), infeasible, may_be_cut=True)
             yield Hint(command="To see why, run gangproof explain-pending", python="To see why, call explain_pending")
         yield caveat_list(self.caveats)
         yield validation_line(self.has_unapplied_manifests)
@@ -114,8 +115,8 @@ def _node_rows(reply: SchedulingReply) -> list[tuple[str, ...]]:
 
 
 def _infeasible(reply: SchedulingReply) -> Iterator[tuple[str, str]]:
-    for counted in reply.infeasible_requests:
-        yield "request", _listed([counted], reply)
+    for requests in reply.infeasible_requests:
+        yield "request", _listed([requests], reply)
     for gang in reply.infeasible_gangs:
         yield f"gang {gang.details}", _listed(((request, 1) for request in gang.requests), reply)
     if not reply.constraint_is_met:

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from fractions import Fraction
 
 from gangproof.inputs.about import DESIGN_POLICY
-from gangproof.output.document import Block, Duration, Figure, Headline, Hint, Lines, Table, Timed
+from gangproof.output.document import Block, Details, Figure, Headline, Hint, Lines, Table
 from gangproof.output.text import percent
 from gangproof.placements.simulate.record import SimulationRecord
 from gangproof.placements.wording.placement import (
@@ -16,6 +16,7 @@ from gangproof.placements.wording.placement import (
 from gangproof.runtime.english import counted
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import resource_name
+from reference.errors import series
 from reference.simulation import Metrics
 from reference.simulation.jobs import JobState
 from reference.simulation.metrics import Times
@@ -23,22 +24,23 @@ from reference.simulation.metrics import Times
 _MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
 
 
-def simulation_document(result: SimulationRecord) -> Iterator[Block]:
+def simulation_document(result: SimulationRecord, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the outcome, the timeline, the metrics, the unfinished gangs and the caveats."""
     metrics, jobs = result.run.metrics, result.run.jobs
     yield Lines(list(_outcome(result)))
     yield Figure("When each job waits and runs, and the allocated share of each resource", lambda: _timeline(result))
-    yield _metrics_table(metrics, result.cluster.system or "kubernetes")
     yield _times_table(metrics)
+    yield _usage_table(metrics, result.cluster.system or "kubernetes")
+    yield _metrics_table(metrics) if verbose else Details("More metrics", lambda: [_metrics_table(metrics)])
     if len(metrics.queues) > 1:
         queues = [
             (queue.name, f"{queue.admitted:,} of {queue.submitted:,}", percent(queue.dominant_share), _mean(queue.wait))
             for queue in metrics.queues
         ]
-        yield Table(("queue", "admitted", "dominant share", "mean wait"), queues, may_be_cut=True)
+        yield Table(("queue", "jobs started", "dominant share", "mean wait"), queues, may_be_cut=True)
     lost = [(job.name, f"{job.state.value}: {job.reason}") for job in jobs if job.state.is_over and job.reason]
     lost += [(job.name, job.why_unfinished) for job in jobs if not job.state.is_over]
-    yield Table(("gang", "not finished because"), lost, may_be_cut=True)
+    yield Table(("unfinished job", "why"), lost, may_be_cut=True)
     yield caveat_list(result.caveats)
     yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
@@ -56,11 +58,13 @@ def _outcome(result: SimulationRecord) -> Iterator[Block]:
     nodes = counted(len(cluster.nodes), "node")
     policy = " ".join([run.policy, *map("=".join, result.options.items())])
     head = (
-        f"{policy}: {m.admitted:,} of {m.submitted:,} gangs admitted, {m.finished:,} finished, on {nodes}, "
-        f"seed {result.seed}"
+        f"Under {policy}, {m.admitted:,} of {counted(m.submitted, 'job')} started and {m.finished:,} finished, on "
+        f"{nodes}."
     )
     others = [
-        f"{getattr(m, name):,} {name}" for name in ("failed", "rejected", "killed", "waiting") if getattr(m, name)
+        f"{counted(getattr(m, name), 'job')} {name}"
+        for name in ("failed", "rejected", "killed", "waiting")
+        if getattr(m, name)
     ]
     if m.restarts > m.preemptions:  # a preemption counts as a restart too
         others.append(counted(m.restarts - m.preemptions, "restart") + (" from the beginning" if m.preemptions else ""))
@@ -68,15 +72,18 @@ def _outcome(result: SimulationRecord) -> Iterator[Block]:
         others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
     if result.skipped_rows:
         others.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
-    yield Timed(Headline(unknown_text(result.doubts) + head), Duration(result.seconds))
-    yield ", ".join(others)
+    yield Headline(unknown_text(result.doubts) + head)
+    if m.makespan is not None:
+        yield f"The last job finished {span(m.makespan)} after the first arrived."
+    if others:
+        yield f"The run ended with {series(others, len(others))}."
     if m.killed:
         yield from _killed(result)
     if result.has_drawn_ties:
         yield Hint(
-            f"{run.policy} breaks ties at random, and this is one draw",
-            command="--seeds 10 gives a mean",
-            python="compare_over_time(..., seeds=10) gives a mean",
+            f"{run.policy} breaks ties between nodes at random, and this is only one run",
+            command="--seeds 10 gives the mean of ten",
+            python="compare_over_time(..., seeds=10) gives the mean of ten",
         )
     if result.completion_bound is not None:
         yield _bound(result.completion_bound, result.gap)
@@ -88,30 +95,37 @@ def _killed(result: SimulationRecord) -> Iterator[Block]:
     if not timeouts:
         yield f"{killed[0].name} was killed: {killed[0].reason}."
         return
-    yield f"YuniKorn killed {counted(timeouts, 'gang')} that had only some pods reserved at the placeholder timeout."
+    yield (
+        f"YuniKorn killed {counted(timeouts, 'gang')} that had not reserved room for all pods when the placeholders "
+        "timed out."
+    )
 
     def advice(option: str) -> str:
         is_design = result.policy == DESIGN_POLICY
-        gentler = f"{option} yunikorn-current, where Soft gangs go on" if is_design else "Soft gangs"
+        gentler = f"{option} yunikorn-current, where Soft gangs go on" if is_design else "gangSchedulingStyle=Soft"
         return f"Try {gentler}, or {option} first-fit, which has no timeout"
 
     yield Hint(command=advice("--policy"), python=advice("the policy"))
 
 
-def _metrics_table(m: Metrics, system: str) -> Table:
+def _usage_table(m: Metrics, system: str) -> Table:
+    """Pods that hold room without running, such as placeholders, get a column only if there are any."""
+    head = ["resource", "used on average"]
+    rows = [[resource_name(name, system), percent(share)] for name, share in m.utilisation.items()]
+    if any(m.allocation[name] != share for name, share in m.utilisation.items()):
+        head.append("including pods of waiting gangs")
+        rows = [[*row, percent(m.allocation[name])] for row, name in zip(rows, m.utilisation, strict=True)]
+    return Table(head, rows)
+
+
+def _metrics_table(m: Metrics) -> Table:
     rows: list[tuple[str, str]] = [("admission rate", percent(m.admission_rate))]
     if m.weighted_admission_rate is not None:
-        rows.append(("weighted", percent(m.weighted_admission_rate)))
+        rows.append(("admission rate by weight", percent(m.weighted_admission_rate)))
     rows.append(("makespan", "none finished" if m.makespan is None else span(m.makespan)))
     if m.bounded_slowdown is not None:
         rows.append(("bounded slowdown", f"{float(m.bounded_slowdown):,.2f}"))
-    rows += [
-        (
-            f"utilisation, {resource_name(name, system)}",
-            f"{percent(share)} (allocated {percent(m.allocation[name])})",
-        )
-        for name, share in m.utilisation.items()
-    ]
+
     if m.fragmentation is not None:
         idle = m.fragmentation.of_idle
         of_idle = f", {percent(idle)} of idle GPUs" if idle is not None else ""
@@ -127,15 +141,15 @@ def _bound(bound: Fraction, gap: Fraction | None) -> Block:
     if not gap:
         return f"OPTIMAL: no schedule without preemption has a mean completion time below {span(bound)}."
     return Hint(
-        f"FEASIBLE: the mean completion time is 0 to {percent(gap)} above the optimum, "
-        f"which is proved to be at least {span(bound)}",
-        command="a larger --time-limit may improve both",
-        python="a larger time_limit may improve both",
+        "FEASIBLE: a better schedule may exist. No schedule without preemption has a mean completion time below "
+        f"{span(bound)}, and this schedule is {percent(gap)} above that",
+        command="a larger --time-limit may close the gap",
+        python="a larger time_limit may close the gap",
     )
 
 
 def _times_table(m: Metrics) -> Block:
-    head = ["time", "mean", "median", "p90", "p99", "max"]
+    head = ["time per job", "mean", "median", "p90", "p99", "max"]
     queued = None if m.queued == m.wait else m.queued
     rows = [
         (
@@ -144,10 +158,10 @@ def _times_table(m: Metrics) -> Block:
             span(times.median),
             *map(span, (times.percentiles[90], times.percentiles[99], times.largest)),
         )
-        for name, times in (("wait", m.wait), ("total queued", queued), ("completion", m.completion))
+        for name, times in (("wait to start", m.wait), ("total queued", queued), ("arrival to finish", m.completion))
         if times is not None
     ]
-    return Table(head, rows) if rows else "No gang was admitted."
+    return Table(head, rows) if rows else ""
 
 
 def _mean(times: Times | None) -> str:

@@ -56,17 +56,44 @@ def simulate_cluster(
     gantt: StrPath | None = None,
     progress: Callable[[int, int], None] | None = None,
 ) -> Simulated:
-    """Simulate the jobs of ``trace``, by default random ones, under a policy or the cluster's own scheduler.
+    """Simulate jobs that arrive, wait, run and finish on a cluster, under one policy.
 
-    The policy ``optimal`` searches for the least mean completion time, for ``time_limit`` seconds (60 by default).
-    ``order`` sorts the waiting jobs for a heuristic. With ``strict``, one that cannot start blocks those behind it.
+    Besides the policies of `schedule`, there are textbook ones such as `easy`, and `optimal`, which has the least mean
+    completion time without preemption.
 
-    A trace needs no cluster if it states its machine, or with ``nodes`` such as ``16:gpu=8``. ``columns`` maps the
-    fields of a job to ``COLUMN[:UNIT]`` of any table. ``settings`` has failures, prices, the autoscaler and the
-    generator of random jobs. A trace of the Gavel simulator counts training steps, which ``steps_per_second``, or
-    ``throughputs`` and ``gpu_type``, turn into durations.
+    Args:
+        cluster: The cluster, as for `compare`, or a trace of jobs. A trace needs `nodes`, unless it states its machine.
+        policy: A name such as `"volcano"`, `"FILE.py:NAME"`, or a function. The default is the cluster's own scheduler.
+        options: Options of the policy, such as `{"scoring_strategy": "MostAllocated"}`.
+        trace: The jobs with their arrivals and durations, as a file or a table. By default they are the cluster's own.
+        order: The order in which a heuristic takes the gangs: `"fifo"`, `"size"` or `"density"`.
+        strict: Whether a gang that cannot start blocks the gangs behind it.
+        seed: The seed for random jobs, durations, failures and ties.
+        settings: A JSON file or a dictionary with failures, prices, an autoscaler or a generator of jobs.
+        steps_per_second: The training steps that a job of a Gavel trace makes in a second.
+        log: A file that gets every event as a line of JSON.
+        system: The scheduler whose gangs are read, such as `"volcano"`. By default it is the one with waiting gangs.
+        throughputs: A table with the steps per second of each type of Gavel job.
+        gpu_type: The GPU type to use from `throughputs`. The default is the nodes' model.
+        time_limit: The seconds for the policy `optimal`, by default 60.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column and unit of each field of a trace, such as `{"duration": "run:min"}`.
+        jobs_csv: A file that gets a row for each job.
+        gantt: An SVG file that gets a chart of the jobs on their nodes.
+        progress: A function that is called with the numbers of ended jobs and of all jobs.
 
-    ``log``, ``jobs_csv`` and ``gantt`` are files to write. ``progress`` gets the number of ended jobs and of all jobs.
+    Returns:
+        The result, whose `rows` have one entry for each job and `queue_rows` one for each queue. `run.metrics` has the
+        totals.
+
+    Example:
+        >>> jobs = [
+        ...     {"name": "long", "arrival_s": 0, "duration_s": 100, "gpus": 4},
+        ...     {"name": "short", "arrival_s": 0, "duration_s": 10, "gpus": 4},
+        ... ]
+        >>> result = gangproof.simulate_cluster(jobs, "first-fit", nodes="1:gpu=4")
+        >>> [(row["name"], row["wait_ms"]) for row in result.rows]
+        [('long', 0), ('short', 100000)]
     """
     name, options = _name_and_options(policy, options)
     if time_limit is not None and name != OPTIMAL:

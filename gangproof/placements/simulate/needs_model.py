@@ -51,15 +51,17 @@ def model_policy(policy: Policy, options: Mapping[str, object] | None, choice: C
 def starts_from_snapshot(read: SimulationInput, choice: Choice) -> bool:
     """Return whether the snapshot's work is there at time 0.
 
-    Without a trace, the cluster's own scheduler gets the waiting gangs as they are.
+    Without a trace, every policy gets the waiting jobs of a scheduler's cluster as they are. So a policy's figures do
+    not depend on which other policies are compared with it.
     """
+    has_waiting_jobs = read.replays and bool(read.cluster.system) and _only_jobs_wait(read.cluster)
     if knows_durations(choice.policy):
-        return _has_live_work(read.cluster, replays=read.replays)
+        return has_waiting_jobs or has_live_work(read.cluster, replays=read.replays)
     chosen = get_policy(default_policy(read.cluster) if choice.policy is None else choice.policy)
     _, options = split_kind(chosen.name, without_config(chosen.name, choice.options))
     if model_policy(chosen, options, choice) is None:
         return False
-    if _has_live_work(read.cluster, replays=read.replays):
+    if has_waiting_jobs or has_live_work(read.cluster, replays=read.replays):
         return True
     is_own = bool(read.cluster.system) and chosen.name == default_policy(read.cluster)
     if is_own and read.replays:
@@ -68,7 +70,14 @@ def starts_from_snapshot(read: SimulationInput, choice: Choice) -> bool:
     return not rules_in_model <= simulated_features(chosen, options)
 
 
-def _has_live_work(cluster: Cluster, *, replays: bool) -> bool:
+def _only_jobs_wait(cluster: Cluster) -> bool:
+    """A waiting service has no duration, so only the cluster's own scheduler can take it as it is."""
+    gangs = cluster.gangs()
+    lifetimes = {gangs[gang.name].lifetime for gang in cluster.applications}
+    return bool(lifetimes) and lifetimes.isdisjoint({Lifetime.SERVICE, Lifetime.UNCERTAIN})
+
+
+def has_live_work(cluster: Cluster, *, replays: bool) -> bool:
     """Return whether the run needs the model. An adapter is faster, but starts from an idle cluster.
 
     With ``replays``, the jobs are the cluster's own gangs.

@@ -53,7 +53,7 @@ def run_policy(
     withheld = _impossible_jobs(read, start)
     if withheld:
         text = f"{len(withheld):,} of {len(start.workload.jobs):,} jobs do not fit even on the idle nodes"
-        text += f", and are kept from the policy so that they block no other: {sample(withheld, 3)}"
+        text += f", so the policy never sees them and they block no other job: {sample(withheld, 3)}"
         warnings.append(input_warning(text, code=InputCode.MISFIT))
 
     autoscaler = RayAutoscaler(settings.autoscaler) if settings.autoscaler else None

@@ -20,9 +20,9 @@ from gangproof.placements.simulate.choice import OPTIMAL, Choice, knows_duration
 from gangproof.placements.simulate.needs_model import (
     adapter_differs,
     controllers_differ,
+    has_live_work,
     may_lose_services,
     model_policy,
-    starts_from_snapshot,
 )
 from reference.cluster import Caveat, Cluster
 from reference.cluster.cards import device_resources, with_whole_cards
@@ -80,7 +80,7 @@ def _replayed_jobs(read: SimulationInput, settings: Settings) -> Workload | None
     The result is None unless the snapshot's work is only gangs that wait, and that will end.
     """
     cluster = read.cluster
-    if not (cluster.system and read.replays) or starts_from_snapshot(read, Choice(OPTIMAL)):
+    if not (cluster.system and read.replays) or has_live_work(cluster, replays=True):
         return None
     policy = default_policy(cluster)
     cluster, _ = reduce_to(cluster, BaselineScheduler.knows, policy)
@@ -258,12 +258,18 @@ def _adapter_caveats(cluster: Cluster, policy: str) -> Iterator[Caveat]:
 
 def _assumptions(start: SnapshotRun, policy: Policy, given: SettingsFile) -> Iterator[Caveat]:
     if start.jobs:
-        text = f"the input has no durations, so they are drawn with a mean of {given.generator.duration_ms // 1000} s"
+        text = (
+            "the input has no durations, so each job runs for a random time with a mean of "
+            f"{given.generator.duration_ms // 1000} s"
+        )
         yield Caveat("durations", f"{text} (the setting generator.duration_ms)")
     if start.held:
-        yield Caveat("on hold", f"not counted as jobs: {sample(list(start.held), 3)}")
+        yield Caveat("on hold", f"these gangs are on hold, and are not counted as jobs: {sample(list(start.held), 3)}")
     if start.staying:
-        yield Caveat("services", f"assumed never to end, and not counted as jobs: {sample(list(start.staying))}")
+        yield Caveat(
+            "services",
+            f"these services are assumed never to end, and are not counted as jobs: {sample(list(start.staying))}",
+        )
     is_reference = system_of(policy.name) is not None
     if "release_ms" in policy.simulator_flags and (given.release_ms or not is_reference):
         what = "the release of a placeholder" if is_reference else f"a placeholder timeout of {policy.name}"

@@ -21,18 +21,24 @@ def placement_tables(cluster: Cluster, placement: Placement) -> Iterator[Block]:
     for a in (*placement.assignments, *placement.partial):
         by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group}{NO_BREAK}x{a.count}")
     moves = [(move.pod, move.source, move.target) for move in placement.moves]
-    yield Table(("first move", "from", "to"), moves, may_be_cut=True)
+    yield Table(("pod to move first", "from", "to"), moves, may_be_cut=True)
     if rows := [(node.name, ", ".join(by_node[node.name])) for node in cluster.nodes if node.name in by_node]:
-        yield Table(("node", "pods"), rows, may_be_cut=True)
-    else:
-        yield "No gang is placed." if placement.pending else "Nothing is waiting."
+        yield Table(("node", "new pods"), rows, may_be_cut=True)
+
     evictions = [(eviction.victim, eviction.rule, eviction.preemptor) for eviction in placement.evictions]
-    yield Table(("evicted", "rule", "for"), evictions, may_be_cut=True)
+    yield Table(("evicted pod", "cause", "for gang"), evictions, may_be_cut=True)
     if placement.released:
         yield f"Workloads that lose their quota: {sample(list(placement.released), MAX_ROWS)}"
     flavors = dict.fromkeys((f"{f.application}/{f.pod_set}", f.flavor) for f in placement.flavors)
     yield Table(("pod set", "flavor"), list(flavors), may_be_cut=True)
-    yield Table(("pending", "because"), _pending_rows(placement.pending), may_be_cut=True)
+    yield Table(("pending gang", "why"), _pending_rows(placement.pending), may_be_cut=True)
+
+
+def started_text(placement: Placement) -> str:
+    """Return what follows "starts", such as ``1 of 2 waiting gangs, on 3 nodes``."""
+    gangs = counted(len(placement.admitted) + len(placement.pending), "waiting gang")
+    nodes = f", on {counted(placement.nodes_used(), 'node')}" if placement.nodes_used() else ""
+    return f"{len(placement.admitted):,} of {gangs}{nodes}"
 
 
 def _pending_rows(pending: Mapping[str, str]) -> list[tuple[str, str]]:
@@ -52,12 +58,12 @@ def incomplete_gangs(cluster: Cluster, placement: Placement) -> Iterator[Block]:
     if partial := partly_placed(cluster):
         bound = cluster.pods_by_gang()
         rows = [
-            (p.status.name, f"{p.bound}/{p.status.minimum}", _holding(p, bound[p.status.name], cluster.system))
+            (p.status.name, f"{p.bound} of {p.status.minimum}", _holding(p, bound[p.status.name], cluster.system))
             for p in partial
         ]
-        yield Table(("partly placed", "bound/min", "in the snapshot"), rows, may_be_cut=True)
-    short = [(gang.gang, f"{gang.pods}/{gang.minimum}", gang.evicted) for gang in below_minimum(cluster, placement)]
-    yield Table(("left below minimum", "running/min", "evicted"), short, may_be_cut=True)
+        yield Table(("partly placed gang", "pods bound", "state in the input"), rows, may_be_cut=True)
+    short = [(gang.gang, f"{gang.pods} of {gang.minimum}", gang.evicted) for gang in below_minimum(cluster, placement)]
+    yield Table(("gang left below its minimum", "pods running", "pods evicted"), short, may_be_cut=True)
 
 
 def _holding(gang: PartlyPlaced, pods: Sequence[RunningPod], system: str) -> str:
@@ -108,7 +114,7 @@ def caveat_list(caveats: Sequence[Caveat], limit: int | None = None) -> Lines:
     return Lines([*map(one_line, lines[:limit]), *rest])
 
 
-UNKNOWN_OPENING: Final = "UNKNOWN. As modelled, "
+UNKNOWN_OPENING: Final = "UNKNOWN: the real scheduler may decide differently. In gangproof's model, "
 """What comes before the headline of a scheduler's decision that is in doubt."""
 
 
@@ -116,7 +122,10 @@ def unknown_text(doubts: Mapping[str, str]) -> str:
     """Return the sentences that come before the figures of a simulation in doubt, or else ""."""
     if not doubts:
         return ""
-    return f"UNKNOWN: the input was not read in full ({sample(list(doubts), 3)}); see the caveats. As it was read: "
+    return (
+        "UNKNOWN: the figures below may be wrong, because gangproof could not use all of the input "
+        f"({sample(list(doubts), 3)}). The notes at the end say why. "
+    )
 
 
 def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:

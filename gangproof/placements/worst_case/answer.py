@@ -22,7 +22,7 @@ def worst_case_document(result: WorstCaseRecord) -> Iterator[Block]:
     if result.doubts:
         yield Headline(unknown_text(result.doubts).rstrip())
     yield from _sentences(result)
-    yield Table(("shape", "gangs", "left out"), _shape_rows(result))
+    yield Table(("copies of", "gangs", "left pending"), _shape_rows(result))
     yield node_figure(result.cluster, placements)
     yield folded_nodes(placements)
     yield caveat_list(result.caveats)
@@ -41,21 +41,21 @@ def _sentences(result: WorstCaseRecord) -> Iterator[Block]:
             mean = amount_text(resource, round(result.mean_loss))
         yield (
             f"In the worst workload found, all {gangs} fit, but {result.policy} loses "
-            f"{lost} ({share}). Its mean loss is {mean}, "
-            f"over {counted(result.samples, 'random workload')} that fill the nodes."
+            f"{lost} ({share}). In {counted(result.samples, 'random workload')} that fill the nodes, "
+            f"it loses {mean} on average."
         )
     else:
         gangs = f"all {resource_noun(result.resource)}" if result.resource else "every gang"
         yield f"{result.policy} admits {gangs} in all workloads that were tried."
     if result.tie_seed is not None:
         yield Hint(
-            f"Ties between nodes fall at random, and this loss has tie_seed={result.tie_seed}",
+            f"The scheduler breaks ties between nodes at random, and this loss occurs with tie_seed={result.tie_seed}",
             command=f"to repeat it, add --option tie_seed={result.tie_seed}",
             python=f"to repeat it, pass options={{'tie_seed': {result.tie_seed}}}",
         )
-    ending = ", when the time limit ended it" if result.is_out_of_time else ""
+    ending = " before the time limit ended it" if result.is_out_of_time else ""
     tried = counted(result.steps, "workload")
-    yield f"The search tried {tried} with seed {result.seed}{ending}. A worse one may exist."
+    yield f"The search tried {tried} made of copies of your jobs{ending}. A worse workload may exist."
 
 
 def _shape_rows(result: WorstCaseRecord) -> list[tuple[str, int, int]]:

@@ -67,11 +67,37 @@ def worst_case(
     nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
 ) -> WorstCase:
-    """Search for the counts and the order of the input's job shapes on which a policy loses most.
+    """Search for the mix and order of the input's jobs on which a policy loses most.
 
-    The search tries ``steps`` workloads, unless ``time_limit`` ends it first. ``output`` gets the worst as an input
-    for `compare`. ``progress`` gets the number of workloads tried and the largest loss so far. The loss is in
-    weight, or under the objective ``amount`` in ``resource``. A table of jobs is given as for `compare`.
+    Every workload that is tried would fit on the nodes. A worse workload than the result may exist.
+
+    Args:
+        cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
+            a DataFrame or a list of dictionaries).
+        policy: A name such as `"volcano"`, `"FILE.py:NAME"`, or a function. The default is the cluster's own scheduler.
+        output: A file that gets the worst workload, as an input for `compare`.
+        options: Options of the policy, such as `{"scoring_strategy": "MostAllocated"}`.
+        seed: The seed of the search.
+        steps: The number of workloads to try.
+        time_limit: The seconds after which the search ends early.
+        system: The scheduler whose gangs are read, such as `"volcano"`. By default it is the one with waiting gangs.
+        gang_seed: The seed that groups the pods of Alibaba's openb trace into gangs.
+        shared_gpus: Whether the pods of an openb trace keep their fractions of a GPU. By default they are rounded up.
+        progress: A function that is called with the number of workloads tried and the largest loss so far.
+        objectives: `["admission"]` to count the lost gangs by their weight, or `["amount"]` to count `resource`.
+        resource: The resource in which amounts are measured, such as `"gpu"`. The default is GPUs, or else the scarcest
+            resource.
+        nodes: The nodes for a table of jobs: groups such as `"8:gpu=8,cpu=96"`, a table, or a cluster.
+        columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
+
+    Returns:
+        The worst workload as `cluster`, the policy's `placement` and `loss` on it, and the `mean_loss` on random
+        workloads.
+
+    Example:
+        >>> folder = gangproof.example("greedy-loses")
+        >>> gangproof.worst_case(folder, "kubernetes", steps=20).loss > 0
+        True
     """
     chosen = [] if policy is None else chosen_policies(policy)
     if len(chosen) > 1:

@@ -43,11 +43,25 @@ class ScoredNode:
 
 
 def by_score(score: Callable[..., Any]) -> Policy:
-    """Return the policy that puts each pod on the node with the highest ``score(request, free)``, the first of equals.
+    """Make a policy from a function that scores a node for a pod.
 
-    Both arguments map ``gpu``, ``cpu``, ``memory`` and any other resource to an amount. GPUs and CPUs are whole units,
-    and ``free`` does not yet include the pod. A third parameter receives the node's ``name``, ``labels`` and
-    ``capacity``. Gangs start whole, in order of submission, and within their quotas, selectors and required topology.
+    Each pod goes to the node with the highest score among those with room, and the first of equal nodes wins. Gangs
+    start whole, in order of submission, and within their quotas, selectors and required topology.
+
+    Args:
+        score: A function of `(request, free)`. Both map `"gpu"`, `"cpu"`, `"memory"` and any other resource to an
+            amount, with GPUs and CPUs in whole units. `free` is what the node has before it gets the pod. An optional
+            third parameter receives the node, with its `name`, `labels` and `capacity`.
+
+    Returns:
+        A `Policy`, which `schedule`, `compare`, `rank`, `fuzz` and the simulations accept.
+
+    Example:
+        >>> @gangproof.by_score
+        ... def tight(request, free):
+        ...     return request["gpu"] - free["gpu"]
+        >>> sorted(gangproof.schedule(gangproof.example("greedy-loses"), tight).placement.admitted)
+        ['train', 'tune']
     """
     takes_node = _takes_node(score)
 

@@ -14,12 +14,12 @@ from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.simulation.traces.rows import Trace
-from reference.simulation.traces.slurm_features import FEATURES_LABEL
+from reference.simulation.traces.slurm_features import FEATURES_LABEL, PARTITION_LABEL
 from reference.simulation.traces.values import DEVICE_NAME
 
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 MAX_NODES: Final = 100_000
-_LABELS: Final = {"model": MODEL_LABEL, "features": FEATURES_LABEL}
+_LABELS: Final = {"model": MODEL_LABEL, "features": FEATURES_LABEL, "partition": PARTITION_LABEL}
 _SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
 
 
@@ -61,8 +61,8 @@ def _group(text: str) -> tuple[int, Node]:
     if not found or len(given) < len(pairs) or given.keys() <= _LABELS.keys():
         raise InputError(repr(text), f"a count and the size of each node, such as {EXAMPLE}")
     labels = {label: given.pop(name) for name, label in _LABELS.items() if name in given}
-    if FEATURES_LABEL in labels:  # a comma would end the value
-        labels[FEATURES_LABEL] = labels[FEATURES_LABEL].replace("+", ",")
+    for label in labels.keys() & {FEATURES_LABEL, PARTITION_LABEL}:  # these are lists, but a comma would end the value
+        labels[label] = labels[label].replace("+", ",")
     return int(found[1]), node_with({name: amount_in(value, name) for name, value in given.items()}, labels)
 
 
@@ -117,7 +117,7 @@ def without_other_resources(trace: Trace, cluster: Cluster, file: str, of_nodes:
         for job in trace.workload.jobs
         if (own := kept.get(id(job.application.task_groups)))
     )
-    note = f"ignoring the requests for {_names(others)}, which the nodes do not name"
+    note = f"ignoring the requests for {_names(others)}, because no node states a capacity for that"
     if skipped := len(trace.workload.jobs) - len(jobs):
         note += f"; skipped {skipped:,} of {len(trace.workload.jobs):,} jobs that ask for nothing else"
     warnings = (*trace.warnings, input_warning(note, file))

@@ -65,5 +65,5 @@ def _unambiguous(pairs: Iterable[tuple[str, str]]) -> dict[str, str]:
 def unknown_queues_text(names: Iterable[str], cluster: Cluster) -> str:
     """Say where the jobs go whose queues have these ``names``."""
     leaves = leaves_for(cluster)
-    fate = f"go to {leaves[0]}" if len(leaves) == 1 else f"are dealt in turn to {sample(list(leaves), 3)}"
+    fate = f"go to {leaves[0]}" if len(leaves) == 1 else f"are spread evenly over {sample(list(leaves), 3)}"
     return f"no single queue accepts jobs under the name {sample(sorted(names), 3)}: those jobs {fate}"

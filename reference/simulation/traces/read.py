@@ -158,8 +158,10 @@ def _read_format(file: str, text: str, cluster: Cluster, steps_per_second: int, 
         return found.with_warning(assumed, file)
     if is_sacct_without_header(text):
         raise missing_header(file)
-    expected = "a trace (SWF, sacct, Helios, Acme, Alibaba's spot GPU jobs, openb, Gavel, or gangproof's JSON), "
-    expected += (
-        "the columns name, arrival_s and duration_s, or --column for any other table; see docs/reference/tables.md"
+    error = ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", "a trace of jobs", file, 1)
+    error.message = (
+        f"a simulation needs each job's arrival and duration, but the file has {error.found}. Add the columns "
+        "arrival_s and duration_s, or name your own, as in --column arrival=submit:s,duration=run:s. "
+        "docs/reference/tables.md lists the other formats, such as sacct and SWF"
     )
-    raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)
+    raise error

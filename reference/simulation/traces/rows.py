@@ -99,7 +99,7 @@ class Skipped:
         if self.causes and not jobs:
             [(commonest, _)] = self.causes.most_common(1)
             line, text = self._first[commonest]
-            raise InputError(f"no row can be a job: {text}", "", self._file, line)
+            raise InputError(f"no row can be used as a job: {text}", "", self._file, line)
         return tuple(self._warning(cause, jobs) for cause in self.causes)
 
     def caveats(self, jobs: int) -> tuple[Caveat, ...]:

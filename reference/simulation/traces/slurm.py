@@ -15,9 +15,10 @@ from reference.parsing import tables
 from reference.parsing.harmless_columns import OF_SACCT
 from reference.parsing.unread_columns import column_key, foreign_columns
 from reference.simulation.traces.columns import Column, Layout, find_header, read_layout
+from reference.simulation.traces.queues import leaves_by_name
 from reference.simulation.traces.rows import Row, Trace
 from reference.simulation.traces.sacct_rows import sacct_records
-from reference.simulation.traces.slurm_features import FEATURES_LABEL, FeatureRules
+from reference.simulation.traces.slurm_features import FEATURES_LABEL, PARTITION_LABEL, FeatureRules, PartitionRules
 from reference.simulation.traces.values import NoJob, Unreadable, amount, count, is_unknown
 from reference.simulation.workload import Job, Workload
 
@@ -46,20 +47,25 @@ _IN_TRES: Final = {
 }
 _TRES: Final = ("AllocTRES", "ReqTRES")
 _CONSTRAINTS: Final = "Constraints"
+_PARTITION: Final = "Partition"
+_ELIGIBLE: Final = "Eligible"
 _IGNORED: Final = {
-    "Eligible": "were held or had a dependency, but may start when they are submitted",
     "Reservation": "ran in a reservation, but wait like all others",
     "Suspended": "were suspended, but keep their nodes",
     "ReqMem": "ask for no memory without AllocTRES",
     "ReqGRES": "ask for no GPUs without AllocTRES or AllocGRES",
 }
 """Columns that would change the result, and what holds for the jobs that use them."""
-_REQUESTS: Final = ("ReqMem", "ReqGRES")
-"""The ignored columns that hold a part of a job's request. Without it, jobs would fit where they do not."""
+_REQUESTS: Final = {
+    "ReqMem": "export the column AllocTRES too",
+    "ReqGRES": "export the column AllocTRES too",
+    "Reservation": "leave out those jobs and their nodes",
+}
+"""The ignored columns that hold a part of a job's request, with what to do. Jobs would start where they do not."""
 _RANKS: Final = ("Priority", "QOS")
 _NAMES: Final = (
     *(column.name for each in _CHOICES.values() for column in each),
-    *(*_TRES, "AllocGRES", "State", "NodeList", "Exclusive", _CONSTRAINTS, *_IGNORED, *_RANKS),
+    *(*_TRES, "AllocGRES", "State", "NodeList", "Exclusive", _CONSTRAINTS, _ELIGIBLE, *_IGNORED, *_RANKS),
 )
 _FIXED_WIDTH: Final = re.compile(r".*\bJobID.*\n-+( -+)+ *\n")
 _JOB_ID: Final = re.compile(r"[0-9]+([_+.]\S+)?")
@@ -122,13 +128,17 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
     ):
         if not is_given:
             raise InputError(lack, f"the output of {SACCT}", file, head.line)
-    rows = _Rows(_IN_TRES | columns)
+    rows = _Rows(_IN_TRES | columns, keeps_holds=column_key(_ELIGIBLE) not in harmless)
     features = FeatureRules(cluster.nodes)
-    requirements = {} if column_key(_CONSTRAINTS) in harmless else {_CONSTRAINTS: features.requirement}
+    partitions = PartitionRules(cluster.nodes, leaves_by_name(cluster).keys())
+    requirements = {_CONSTRAINTS: features.requirement, _PARTITION: partitions.requirement}
+    requirements = {column: rule for column, rule in requirements.items() if column_key(column) not in harmless}
     layout = Layout(rows.columns, rows.prepare, requirements=requirements)
     found = read_layout(file, sacct_rows(file, text), layout, cluster, head.delimiter)
     if features.not_applied:
         found = found.with_doubts([_unapplied_constraints(features.not_applied, file)])
+    if partitions.not_applied:
+        found = found.with_doubts([_unapplied_partitions(partitions.not_applied, file)])
     lacking = "memory" if "AllocGRES" in head.columns else "GPUs or memory"
     if not has_tres:
         found = found.with_assumption(f"without the column AllocTRES, jobs ask for no {lacking}", file)
@@ -151,11 +161,21 @@ def _unapplied_constraints(expressions: Set[str], file: str) -> Diagnostic:
     )
 
 
+def _unapplied_partitions(names: Set[str], file: str) -> Diagnostic:
+    return input_warning(
+        f"the input does not say which nodes are in the partitions {sample(sorted(names), 3)}, so those jobs may run "
+        f"on any node; give the nodes the label {PARTITION_LABEL}, or pass --column ignore={_PARTITION}",
+        file,
+    )
+
+
 class _Rows:
     """Rewrites the cells of each row for ``read_layout``, and counts what it leaves out."""
 
-    def __init__(self, columns: Mapping[str, Column]) -> None:
+    def __init__(self, columns: Mapping[str, Column], *, keeps_holds: bool) -> None:
         self.columns = columns
+        self._keeps_holds = keeps_holds
+        self._held = 0
         self.without_tres = 0
         self._seen: set[object] = set()
         self._ignored: Counter[str] = Counter()
@@ -174,6 +194,10 @@ class _Rows:
         row.update({self.columns[field].name: value for field, value in request.items()})
         if is_unknown(row.get("End", "known")) or row.get("Start", "") == row.get("End"):
             return  # ``read_layout`` skips it
+        eligible = row.get(_ELIGIBLE, "")
+        if self._keeps_holds and eligible[:1].isdigit() and eligible > row["Submit"]:
+            row["Submit"] = eligible  # no scheduler may start the job before that
+            self._held += 1
         self.without_tres += not any(map(row.get, _TRES))
         self._ignored.update(column for column in _IGNORED if column in row and _matters(column, row, request))
         for column in self._ranks.keys() & row.keys():
@@ -202,11 +226,13 @@ class _Rows:
         """Yield a warning on each column with a request that some jobs lack, unless the user calls it ``harmless``."""
         for column in _REQUESTS:
             if (jobs := self._ignored[column]) and column_key(column) not in harmless:
-                advice = f"export the column AllocTRES too, or pass --column ignore={column}"
+                advice = f"{_REQUESTS[column]}, or pass --column ignore={column}"
                 yield f"the column {column} is not read, so {jobs:,} jobs {_IGNORED[column]}; {advice}"
 
     def notes(self) -> Iterator[str]:
-        """Yield a note on each ignored column that would change the result."""
+        """Yield a note on the held jobs, and on each ignored column that would change the result."""
+        if self._held:
+            yield f"{self._held:,} jobs were held or had a dependency, so they arrive at the time in {_ELIGIBLE}"
         for column, jobs in self._ignored.items():
             if column not in _REQUESTS:
                 yield f"ignoring the column {column}: {jobs:,} jobs {_IGNORED[column]}"
@@ -228,8 +254,7 @@ def _normalise_times(row: Row) -> None:
 def _matters(column: str, row: Row, request: Mapping[str, str]) -> bool:
     """Return whether an ignored cell would change the job."""
     cell = row[column]
-    if column == "Eligible":
-        return not is_unknown(cell) and cell > row["Submit"]
+
     if column == "ReqMem":
         return "total_memory" not in request and bool(re.search("[1-9]", cell))
     if column == "ReqGRES":

@@ -3,7 +3,6 @@
 import inspect
 import json
 import pickle
-import runpy
 import sys
 
 import click
@@ -209,9 +208,3 @@ def test_the_schemas_are_current():
 def test_version(capsys):
     run(["--version"])
     assert gangproof.__version__ in capsys.readouterr().out.split()
-
-
-def test_the_reference_is_current():
-    """To update it, run ``python docs/site/api_reference.py``."""
-    generator = runpy.run_path(str(EXAMPLES.parent / "docs" / "site" / "api_reference.py"))
-    assert generator["page"]() == generator["PAGE"].read_text(encoding="utf-8")

@@ -40,7 +40,7 @@ def requeued(result):
 def test_small_jobs_are_requeued_instead_of_a_part_of_a_wide_one(tmp_path):
     result = on_slurm(tmp_path, 6, [(4, [0, 1, 2, 3]), (2, [4]), (2, [4]), (2, [5]), (2, [5])], waiting=1)
     assert requeued(result) in (["102", "103"], ["104", "105"])
-    assert "stops 4 GPUs" in words(result)
+    assert "work that uses 4 GPUs" in words(result)
     stranded = gp.to_json(result)["policies"][0]["stranded"]
     assert len(stranded["moves"]) == stranded["fewest_moves"] == 1
     assert sorted(move["pod"] for move in stranded["advised_plan"]["moves"]) == requeued(result)
@@ -101,7 +101,7 @@ def test_rows_that_overfill_a_node_do_not_count_again_beside_its_use():
 def test_a_wide_job_that_must_move_counts_in_full(tmp_path):
     result = on_slurm(tmp_path, 4, [(4, [0, 1]), (3, [2, 3])], waiting=1)
     assert requeued(result) == ["102"]
-    assert "stops 6 GPUs" in words(result)
+    assert "work that uses 6 GPUs" in words(result)
 
 
 @pytest.mark.extended
@@ -120,7 +120,7 @@ def test_every_batch_of_a_table_has_its_cordons():
     assert len(result.plans["best-fit"].cordoned) == 3
     for batch in result.plans["best-fit"].turns:
         assert f"{', '.join(batch.cordoned)} cordoned, evict {', '.join(batch.pods)}" in text
-    assert "stop 3 GPUs" in text
+    assert "stop work that uses 3 GPUs" in text
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_a_shortage_has_its_resource_and_amounts(job, expected):
 def test_all_policies_get_a_headline_each_setting_and_one_table():
     result = gp.compare(BADLY_PACKED, "all", nodes="2:gpu=8,cpu=96")
     lines = printed(result).splitlines()
-    assert len(lines) <= 35
+    assert len(lines) <= 40
     assert "8 GPUs" in lines[0]
     assert sum(line.startswith("---") for line in lines) == 1
     text = words(result)

@@ -111,7 +111,7 @@ def test_only_gangs_that_do_not_fit_alone_are_unplaceable():
     cluster = two_racks(gang("a", 2), gang("b", 2), gang("large", 4), gang("worthless", 1, weight=0), vcore=3000)
     result = gp.compare(cluster, "first-fit")
     assert list(gp.to_json(result)["unplaceable"]) == ["large"]
-    assert "root.a: vcore 4 > 3" in printed(result, verbose=True)
+    assert "root.a: it needs 4 vcore, with 3 left" in " ".join(printed(result, verbose=True).split())
 
 
 def test_a_better_start_keeps_the_causes_from_presolve():

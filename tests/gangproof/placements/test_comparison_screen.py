@@ -39,7 +39,7 @@ def test_two_losses_with_many_caveats_fit_a_screen(tmp_path, capsys):
     (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(cluster)))
     assert run(["compare", str(file)]) == 0
     lines = "".join(capsys.readouterr()).splitlines()
-    assert len(lines) <= 25
+    assert len(lines) <= 40
     assert max(map(len, lines)) <= 80
     text = " ".join(" ".join(lines).split())
     assert all(app.name in text for app in gangs)

@@ -78,7 +78,7 @@ def test_every_node_is_listed_in_order(page):
 
 def test_the_first_picture_shows_the_decision_that_is_blamed(page):
     why = page.locator("p", has_text="Why:").first.inner_text()
-    gang, chosen, better = re.search(r"(\S+) went to (.*); (.*) would leave room", why).groups()
+    gang, chosen, better = re.search(r"(\S+) is placed on (.*)\. Placing it on (.*) would leave room", why).groups()
     rows = cells(page.locator("details", has=page.get_by_text("Pods by node")).first)
     for column, named in ((1, chosen), (2, better)):
         nodes = set(re.findall(r"node-\d+", named))
@@ -88,7 +88,7 @@ def test_the_first_picture_shows_the_decision_that_is_blamed(page):
 
 def test_a_placement_has_one_number_of_idle_gpus(page):
     in_picture = re.search(r"(\d+) GPUs idle, 8 unusable", " ".join(words(pictures(page)[0])))[1]
-    in_sentence = re.search(r"It leaves (\d+) GPUs", page.inner_text("body"))[1]
+    in_sentence = re.search(r" leaves (\d+) GPUs", page.inner_text("body"))[1]
     _, in_table, unusable, _ = cells(page.locator("table", has_text="fragmented"))[0]
     assert int(in_picture) == int(in_sentence) == float(in_table)
     assert float(unusable) == 8

@@ -82,12 +82,12 @@ OVER_ZONES = {"spread": [{"topology_key": "zone", "max_skew": 1, "selector": []}
 @pytest.mark.parametrize(
     ("cluster", "reason", "blocking"),
     [
-        (native(min_member=5), "all nodes have room for 4 of 5 members", ["node capacity"]),
-        (native(groups=3), "larger than the cluster: vcore 0.012 > 0.008 free", ["node capacity"]),
-        (native(quota=1), "larger than queue maximum root: vcore 0.004 > 0.001", ["queue maximum"]),
+        (native(min_member=5), "the nodes have room for only 4 of the 5 pods", ["node capacity"]),
+        (native(groups=3), "larger than the cluster: it needs 0.012 vcore, but only 0.008 are free", ["node capacity"]),
+        (native(quota=1), "exceeds the quota of root: it needs 0.004 vcore, with 0.001 left", ["queue maximum"]),
         (
             native(constraints={"node_selector": [{"key": "rack", "value": each} for each in "ab"]}),
-            "no node admits task group g0: nodeSelector",
+            "no node can take a pod of g0: nodeSelector",
             ["node selector"] * 2,
         ),
         (native(min_member=3, neighbours=APART), "needs 3 domains of rack, its nodes are in 2", ["pod anti-affinity"]),

@@ -119,3 +119,14 @@ def test_seeds_give_the_mean_of_single_runs(workers):
 def test_intervals_use_students_t(count, quantile):
     margin = Estimate.of(range(count)).margin
     assert margin == pytest.approx(quantile * statistics.stdev(range(count)) / count**0.5, rel=1e-3)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("policy", ["first-fit", "easy"])
+def test_the_jobs_of_a_policy_do_not_depend_on_the_other_policies(policy):
+    def jobs(*policies):
+        rows = gangproof.compare_over_time(ROOT / "examples" / "greedy-loses", policies).job_rows
+        return [(row["name"], row["arrival_ms"], row["duration_ms"]) for row in rows if row["policy"] == policy]
+
+    assert len(jobs(policy)) == 2
+    assert jobs(policy) == jobs(policy, "yunikorn-current")

@@ -136,7 +136,7 @@ def test_the_text_fits_80_columns(tmp_path: Path, capsys: pytest.CaptureFixture[
         assert run(["simulate", str(EXAMPLE), "--policy", "yunikorn", *arguments]) == 0
         out = capsys.readouterr().out
         assert max(map(len, out.splitlines())) <= 80
-        assert "gangs admitted" in out
+        assert " started and " in out
 
 
 NATIVE = {
@@ -212,13 +212,13 @@ def changed(path: str, value: object) -> str:
             "pod_failures[0].task_group: found a pod failure names a/v, which no job has",
         ),
         ("t.json", changed("pod_failures.0.job", "b"), "pod_failures[0].job: found a pod failure names b/w, which no"),
-        ("t.json", changed("jobs", NATIVE["jobs"] * 2), "jobs[1].application.name: found two jobs are named 'a'"),  # type: ignore[operator]
+        ("t.json", changed("jobs", NATIVE["jobs"] * 2), ("jobs[1].application.name: found two jobs are named 'a'")),  # type: ignore[operator]
         (
             "t.json",
             changed("jobs.0.application.task_groups.0.size", 9),
             "trace: jobs[0].application: found task groups larger than their minimum",
         ),
-        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1\n", "t.csv:2: no row can be a job: it has another"),
+        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1\n", "t.csv:2: no row can be used as a job: it has another"),
         ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1.5,1\n", "t.csv:2: duration_ms needs whole numbers"),
         ("t.csv", "name,arrival_ms,duration_ms\na,0,1\n", "t.csv:1: none of the columns"),
         ("t.csv", "name,arrival_ms,duration_ms,cpus,queue\na,0,1,1,root.x\n", "t.csv:2: queue: found job 'a'"),

@@ -167,7 +167,7 @@ def test_a_total_is_not_moved():
     assert (stranding.gangs, stranding.plan.moves, len(stranding.plan.fixed)) == (("train",), (), 2)
     report = gangproof.compare([*jobs, {"name": "tune", "gpus": 2, "node": "n2"}], "kubernetes", nodes=nodes)
     assert [(move.pod, move.target) for move in report.comparison.policies[0].stranding.plan.moves] == [("tune", "n1")]
-    assert "n1 is known only as a total" in " ".join(str(report).split())
+    assert "does not list the jobs that use n1" in " ".join(str(report).split())
 
 
 @pytest.mark.parametrize(

@@ -230,7 +230,7 @@ def test_a_limit_that_running_pods_break_is_not_held_against_a_placement_that_ad
 def test_messages_name_place_and_numbers() -> None:
     rule, _, cluster, placement = CORRUPTED["maximum with running pods"]
     assert [str(v) for v in validate(cluster, placement)] == [
-        "queue maximum: root.p: vcore: 0.009 used (0.008 placed), maximum 0.008"
+        "queue maximum: root.p: placing 0.008 vcore raises the use to 0.009, above the maximum of 0.008"
     ]
     assert rule is MAX
 

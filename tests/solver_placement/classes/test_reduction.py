@@ -93,7 +93,7 @@ def test_an_overcommitted_queue_still_admits_what_does_not_use_the_type() -> Non
     answer = solve(cluster)
     assert answer.placement.admitted == ("free",)
     assert answer.placement.pending["needs"] == (
-        "larger than queue maximum root.a: memory 1 > 0 (maximum 3, running pods hold 5)"
+        "exceeds the quota of root.a: it needs 1 memory, with 0 left (maximum 3, running pods hold 5)"
     )
     assert validate(cluster, answer.placement) == []
 
@@ -101,12 +101,12 @@ def test_an_overcommitted_queue_still_admits_what_does_not_use_the_type() -> Non
 @pytest.mark.parametrize(
     ("app", "reason"),
     [
-        (gang("a", 4, Resources(vcore=4)), "larger than queue maximum root.a: vcore 0.016 > 0.012"),
-        (gang("a", 6, Resources(vcore=1)), "larger than queue maximum root: pods 6 > 5"),
-        (gang("a", 3, Resources(vcore=3)), "task group g: all nodes have room for 2 of 3 members"),
+        (gang("a", 4, Resources(vcore=4)), "exceeds the quota of root.a: it needs 0.016 vcore, with 0.012 left"),
+        (gang("a", 6, Resources(vcore=1)), "exceeds the quota of root: it needs 6 pods, with 5 left"),
+        (gang("a", 3, Resources(vcore=3)), "the nodes have room for only 2 of the 3 pods of g"),
         (
             gang("a", 1, Resources(vcore=6)),
-            "no node admits task group g: node is cordoned (1 of 4 nodes); "
+            "no node can take a pod of g: node is cordoned (1 of 4 nodes); "
             "taint spot=yes:NoSchedule is not tolerated (1 of 4 nodes); "
             "vcore: needs 0.006, too little free (2 of 4 nodes)",
         ),

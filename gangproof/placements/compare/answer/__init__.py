@@ -3,8 +3,8 @@
 The comparison itself gives figures, such as a *gap* of 50%: the policy starts half of what the best placement could.
 That does not tell a user what to do. So the answer for a policy begins with three questions, and the figures follow::
 
-    What is lost: 32 GPUs. With better packing, pretrain could start as well.
-    Why: finetune went to node-5; node-1 would leave room for pretrain.
+    What is lost: 32 GPUs. pretrain stays pending, but a better choice of nodes would start it too.
+    Why: finetune is placed on node-5. Placing it on node-1 would leave room for pretrain.
     What to change: Set the scoringStrategy of kube-scheduler's NodeResourcesFit to MostAllocated.
 
 The main modules are:

@@ -26,10 +26,10 @@ from reference.errors import series
 from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.results import PolicyResult
 
-WEIGHT: Final = "The weight is the value of the gangs that start. Each counts 1, unless the input gives it another."
+WEIGHT: Final = "The weight is the total value of the gangs that start, as the input states it."
 GAP: Final = (
     "The solver proves a bound that no placement can beat. "
-    "The gap is the distance from that bound, in the first objective that has one."
+    "The gap is the distance from that bound, in the first objective in which the policy falls short."
 )
 _BETWEEN_CLAUSES: Final = re.compile(r"; (?![^(]*\))")
 
@@ -60,7 +60,7 @@ def _measures(report: ComparisonRecord, *, is_view: bool) -> Iterator[Block]:
             heading, *regrets = regret_lines(result, cluster)
             yield Lines([heading, Bullets(regrets)])
     yield objective_table(report)
-    yield f"{WEIGHT} {GAP}"
+    yield f"{WEIGHT} A gang without a stated weight counts as 1. {GAP}"
     yield Lines(list(_solver_sentences(report, is_view=is_view)))
     yield _unplaceable_table(report)
 
@@ -162,12 +162,12 @@ def _solver_sentences(report: ComparisonRecord, *, is_view: bool) -> Iterator[Bl
 def _smallest_case(report: ComparisonRecord) -> Iterator[Block]:
     if (witness := report.comparison.smallest_case) is None:
         if any(result.gap for result in report.comparison.policies):
-            yield f"No smallest case: {report.comparison.witness_note}."
+            yield f"No smaller example of the loss is shown, because {report.comparison.witness_note}."
         return
     opening = "The input was cut down to a smaller case with the same cause. " * (witness.cluster != report.cluster)
     (losses,) = (result.losses for result in report.comparison.policies if result.name == witness.policy)
     if losses and losses.has_loss and not report.comparison.packing_witness:
-        opening = "No smaller case of the loss by packing was found. This one only shows a gap. "
+        opening = "No smaller case of the loss by packing was found. The case below only shows a gap to the optimum. "
     yield opening + witness.sentence
     for gang, reason in left_out(witness).items():
         yield Lines([f"Why {witness.policy} leaves out {gang} in that case:", Bullets(_BETWEEN_CLAUSES.split(reason))])

@@ -3,11 +3,13 @@
 from collections.abc import Iterator
 from typing import Final
 
+from gangproof.analysis.profiles.registry import system_of
+from gangproof.inputs.about import DESIGN_POLICY
 from gangproof.output.answer import first_that_fits
 from gangproof.output.diagnostics import likely_mistakes_of, other_warnings
 from gangproof.output.document import Block, Details, Heading, Headline, Lines
 from gangproof.output.text import to_text
-from gangproof.placements.compare.answer.details import GAP, WEIGHT, details, new_pods
+from gangproof.placements.compare.answer.details import WEIGHT, details, new_pods
 from gangproof.placements.compare.answer.metrics import compaction_table
 from gangproof.placements.compare.answer.notes import caveat_paragraphs, notes, shown_caveats
 from gangproof.placements.compare.answer.overview import distinct_answers, headline
@@ -24,11 +26,15 @@ from gangproof.placements.compare.record import ComparisonRecord
 from gangproof.placements.wording.placement import release_line, validation_line
 from gangproof.runtime.english import counted
 from reference.errors import series
+from reference.framework.registry import is_external
 
-MAX_LINES: Final = 25
+MAX_LINES: Final = 40
 _MAX_WARNING_LINES: Final = 3
 _MAX_CAVEATS: Final = 5
-_COLUMNS: Final = "Each row has what a placement starts, and the nodes that get new pods."
+_COLUMNS: Final = (
+    "The table shows what each policy starts, on how many nodes, and its gap: how far it falls short of the best "
+    "possible placement."
+)
 
 
 def comparison_document(
@@ -46,6 +52,18 @@ def comparison_document(
         yield from compaction_table(report.same_pods_compaction or report.compaction)
     if with_placements:
         yield from (new_pods(report, policy) for policy in report.comparison.policies)
+
+
+def _heuristics_text(report: ComparisonRecord) -> str:
+    """A table of jobs gets these policies by default, so their names are new to the reader."""
+    names = [name for name, run in report.runs.items() if _is_heuristic(run.policy)]
+    if len(names) < 2:
+        return ""
+    return f"{series(names, 4)} are simple bin-packing heuristics."
+
+
+def _is_heuristic(policy: str) -> bool:
+    return not (system_of(policy) or policy == DESIGN_POLICY or is_external(policy))
 
 
 def shown_warnings(report: ComparisonRecord, *, verbose: bool = False) -> list[str]:
@@ -95,13 +113,13 @@ def _screen(
     for results, finding in answers:
         said += finding.lost + finding.why
         names = series([row_name(report, result) for result in results], 4)
-        title = [Heading(names) if is_view else names] if policies > 1 or report.left_out else []
+        title = [Heading(names) if is_view else f"Under {names}:"] if policies > 1 or report.left_out else []
         yield Lines([*title, *finding.blocks()])
         if is_view and not picture:
             picture = picture_of_loss(report, results[0], finding.decision)
             yield from picture
+    yield " ".join(filter(None, [_COLUMNS, WEIGHT if has_weights(report) else "", _heuristics_text(report)]))
     yield with_equal_rows_merged(placement_table(report), policies)
-    yield Details("How to read the table", lambda: [_COLUMNS, WEIGHT if has_weights(report) else "", GAP])
     footnotes = [optimum_remark(report, is_view=is_view)]
     footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]
     footnotes += caveat_paragraphs(shown_caveats(report), caveats)

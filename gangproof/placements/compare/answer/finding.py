@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from gangproof.output.document import Block, Bullets, Code, Labelled, Medium, Only
+from gangproof.output.document import Block, Bullets, Code, Hint, Labelled, Medium, Only
 from gangproof.output.text import WIDTH
 from gangproof.placements.compare.record import Compared
 from gangproof.systems.moves.results import AdvisedPlan
@@ -26,7 +26,7 @@ class Setting(NamedTuple):
     condition: str
     """Such as "On this input,"."""
     effect: str
-    """Such as "starts train and displaces none."."""
+    """Such as "starts train."."""
 
 
 class Recommendation(NamedTuple):
@@ -64,16 +64,24 @@ class Finding:
 
     def blocks(self) -> Iterator[Block]:
         """Yield the three parts, each after its heading."""
+        options = sum(bool(change.option) for change in self.changes)
         for heading, paragraphs in self.sections():
             is_list = len(paragraphs) > 1
             if is_list:
                 yield Labelled(heading, "")
             for change in paragraphs:
-                text, option = change.text, change.option
-                yield Bullets([text]) if is_list else Labelled(heading, text)
-                if option:
-                    yield Only(Medium.TERMINAL, [_to_copy(option)])
-                    yield Only(Medium.NOTEBOOK, [_as_argument(option)])
+                yield Bullets([change.text]) if is_list else Labelled(heading, change.text)
+                if change.option and options == 1:
+                    yield Only(Medium.TERMINAL, ["To try this setting, give `gangproof compare` the option:"])
+                    yield Only(Medium.NOTEBOOK, ["To try this setting, give `compare` the argument:"])
+                if change.option:
+                    yield Only(Medium.TERMINAL, [_to_copy(change.option)])
+                    yield Only(Medium.NOTEBOOK, [_as_argument(change.option)])
+        if options > 1:
+            yield Hint(
+                command="To try a setting, give `gangproof compare` the option below it",
+                python="To try a setting, give `compare` the argument below it",
+            )
 
 
 def _to_copy(option: str) -> Code:
@@ -118,7 +126,7 @@ class Subject:
     @property
     def tie_rule(self) -> str:
         """How the policy's run breaks the ties between nodes."""
-        return "by tie_seed" if self.result.name in self.compared.drawn_ties else "by name"
+        return "by tie_seed" if self.result.name in self.compared.drawn_ties else "by node name"
 
     def names(self, gangs: Sequence[str]) -> str:
         """Return the first few gangs, and the number of the others."""
@@ -127,7 +135,7 @@ class Subject:
     def reason(self, gang: str) -> str:
         """Return why the policy leaves a gang pending, as a sentence."""
         reason = Reason.of(self.result.placement.pending[gang])
-        return f"{gang}: {reason.first_clause if self.brief else reason}."
+        return f"{gang} stays pending: {reason.first_clause if self.brief else reason}."
 
 
 def verb(gangs: Sequence[str], plural: str) -> str:

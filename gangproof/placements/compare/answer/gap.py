@@ -10,7 +10,7 @@ from gangproof.placements.compare.answer.regrets import phase_noun
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.runtime.english import counted
 from reference.cluster import VCORE, Resources
-from reference.errors import sample, series
+from reference.errors import series
 from reference.manifests.quantity import is_gpu
 from solver_placement.answer import Phase
 from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
@@ -45,12 +45,16 @@ def bound_text(result: PolicyResult) -> str:
         loss = loss_clause(result)
         return f"{result.name} has no gap in {', '.join(names) or 'its objectives'}{f', but {loss}' if loss else ''}."
     value, bound = (amount_text(phase.resource, n) if phase.resource else n for n in (phase.value, phase.bound))
-    text = f"Under {result.name}, {_what(phase)} is {value}; the bound is {bound}"
+    text = f"Under {result.name}, {_what(phase)} is {value}, and no placement can do better than {bound}"
     text += f" (gap {percent(phase.gap)})."
     if not result.standing.falls_short:
         return f"{text} No better placement was found."
     own, best = (_idle(free, result.losses) for free in (result.idle, result.optimal_idle))
-    return f"{text} It leaves {_listed(own)} idle; the best placement leaves {_listed(best)}." if own else text
+    return (
+        f"{text} {result.name} leaves {_listed(own)} idle, and the best placement leaves {_listed(best)}."
+        if own
+        else text
+    )
 
 
 def _what(phase: Phase) -> str:
@@ -69,9 +73,9 @@ def extra_nodes_text(result: PolicyResult) -> str:
         return ""
     nodes = result.shown_gaps[-1]
     if not nodes.bound or (own, best) != (nodes.value, nodes.best):
-        return f"{result.name} keeps {counted(own, 'node')} busy, where {best:,} would do."
-    text = f"{result.name} uses {counted(own, 'node')}, where {best:,} would do for the same pods"
-    return f"{text}." if nodes.best == nodes.bound else f"{text}, and perhaps {nodes.bound:,}."
+        return f"{result.name} keeps {counted(own, 'node')} busy, where {best:,} would be enough."
+    text = f"{result.name} uses {counted(own, 'node')}, where {best:,} would be enough for the same pods"
+    return f"{text}." if nodes.best == nodes.bound else f"{text}. Even {nodes.bound:,} may be enough."
 
 
 def timeout_text(result: PolicyResult) -> str:
@@ -98,26 +102,31 @@ def tie_loss_text(result: PolicyResult) -> str:
     if not (ties and result.worst_gap > result.gap and (phase := ties.worst.open_phase)):
         return ""
     lost = [name for name in result.placement.admitted if name not in ties.placement.admitted]
-    text = f"If ties between nodes fall otherwise, the gap can be {percent(phase.gap)}"
-    text += "" if phase.name == "admission" else f" in {phase_noun(phase.name)}"
-    text += f", without {sample(lost, 3)}" if lost else ""
-    return f"{text} ({'every outcome was tried' if ties.is_complete else 'the worst of ' + counted(ties.runs, 'run')})."
+    text = f"If the scheduler breaks ties between nodes differently, it can fall {percent(phase.gap)} short"
+    text += " of the optimum" if phase.name == "admission" else f" of the optimum in {phase_noun(phase.name)}"
+    text += f", and leave {series(lost, 3)} pending" if lost else ""
+    tried = "all possible outcomes" if ties.is_complete else counted(ties.runs, "run")
+    return f"{text}. That is the worst of {tried}."
 
 
 def untried_ties_text(result: PolicyResult) -> str:
     """Say that other outcomes of the policy's random ties may be worse."""
     if result.ties is None or result.ties.is_complete:
         return ""
+    opening = "The scheduler breaks ties between nodes at random, so it may do worse."
     if runs := result.ties.runs:
-        return f"Ties between nodes fall at random. {counted(runs, 'run')} did no worse, but others may."
-    return "Ties between nodes fall at random, and no other outcome was tried."
+        return f"{opening} It did no worse in {counted(runs, 'other run')}."
+    return f"{opening} No other outcome was tried."
 
 
 def preference_losses(result: PolicyResult, *, is_view: bool = False) -> Iterator[str]:
     """Yield a sentence on each stated preference in which the policy loses."""
     for preference in result.preferences:
         if loss := _preference_loss(preference):
-            yield f"{_opening(preference)}: with {objectives_text(preference.objectives, is_view=is_view)}, {loss}."
+            yield (
+                f"{_opening(preference)}. Measured with {objectives_text(preference.objectives, is_view=is_view)}, "
+                f"{loss}."
+            )
 
 
 def open_preferences(result: PolicyResult, *, is_view: bool = False) -> Iterator[str]:
@@ -127,16 +136,16 @@ def open_preferences(result: PolicyResult, *, is_view: bool = False) -> Iterator
         is_skipped = standing is None and (preference.objectives[-1] == "topology" or not result.gap)
         if (is_skipped or (standing and not standing.proven)) and not _preference_loss(preference):
             objectives = objectives_text(preference.objectives, is_view=is_view)
-            yield f"{_opening(preference)}; to measure that, use {objectives}."
+            yield f"{_opening(preference)}, which this comparison does not measure. To measure that, use {objectives}."
 
 
 def _preference_loss(preference: Preference) -> str:
     standing = preference.standing
     worst = preference.ties.worst if preference.ties else None
     if standing and standing.falls_short and (phase := standing.open_phase):
-        return f"it has {_figures(phase)}"
+        return f"the policy has {_figures(phase)}"
     if worst and (phase := worst.open_phase) and worst.falls_short and phase.name == preference.objectives[-1]:
-        return f"some outcomes of its ties have {_figures(phase)}"
+        return f"the policy's random ties can cause {_figures(phase)}"
     return ""
 
 

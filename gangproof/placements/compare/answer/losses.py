@@ -29,16 +29,17 @@ def _names(gangs: Sequence[str]) -> str:
 def loss_clause(result: PolicyResult) -> str:
     """Return what must stand beside a good verdict, as a clause. It is empty if no loss by packing is possible."""
     if result.stranding:
-        return f"running pods keep out {_names(result.stranding.gangs)}, although enough is idle"
+        return f"running pods keep out {_names(result.stranding.gangs)}, although enough resources are idle"
     if (losses := result.losses) is None or not losses.may_have_loss:
         return ""
     if losses.packing.value:
         return (
-            f"better packing would start gangs with {amount_text(losses.packing.resource, losses.packing.value)} more"
+            "a better choice of nodes would start gangs with "
+            f"{amount_text(losses.packing.resource, losses.packing.value)} more"
         )
     if losses.passed_over:
-        return f"better packing would have started {_names(losses.passed_over)}"
-    return "it is not known whether better packing would start other gangs"
+        return f"a better choice of nodes would have started {_names(losses.passed_over)}"
+    return "it is not known whether a better choice of nodes would start other gangs"
 
 
 def held_back_text(held: HeldBack) -> str:
@@ -52,8 +53,11 @@ def loss_lines(result: PolicyResult, cluster: Cluster) -> Iterator[str]:
     """Yield a line for each measure of a valid placement. Its evidence follows, after a dash."""
     if (losses := result.losses) is None:
         return
-    yield f"Packing loss of {result.name}: {loss_range(losses.packing)}."
-    yield f"Passed over: {_names(losses.passed_over) or 'none'}{', or more' * bool(losses.undecided)}."
+    yield f"Lost through {result.name}'s choice of nodes: {loss_range(losses.packing)}."
+    yield (
+        "Gangs passed over, although they could have started before later ones: "
+        f"{_names(losses.passed_over) or 'none'}{', or more' * bool(losses.undecided)}."
+    )
     shut_out: dict[tuple[str, object], list[str]] = {}
     for gang, decision in losses.decisions.items():
         shut_out.setdefault((decision.gang, decision.better), []).append(gang)
@@ -61,7 +65,7 @@ def loss_lines(result: PolicyResult, cluster: Cluster) -> Iterator[str]:
         yield f"- {decision_text(losses.decisions[gangs[0]], ' or '.join(gangs))}"
     yield from _held_back_lines(losses)
     if result.gap:
-        yield f"Price of order and fair shares: {_price_text(losses, cluster)}"
+        yield f"Lost by keeping the order of the gangs and fair shares: {_price_text(losses, cluster)}"
 
 
 def _held_back_lines(losses: Losses) -> Iterator[str]:
@@ -92,8 +96,8 @@ def _price_text(losses: Losses, cluster: Cluster) -> str:
 def nothing_placed_hint(cluster: Cluster) -> str:
     """Return the likely reason why a user's policy starts no gang, although some would fit."""
     if all(PODS in node.capacity for node in cluster.nodes):
-        return "Check how it decides whether a pod fits, and what it returns."
+        return "Check how the policy decides whether a pod fits, and what it returns."
     return (
-        "It probably misses that a node without `pods` takes any number of pods. "
+        "The policy probably overlooks that a node without a `pods` capacity takes any number of pods. "
         "Compare node.counted(group.pod_resource) with the free resources."
     )

@@ -10,16 +10,16 @@ from reference.errors import series
 
 MOVE_COLUMNS: Final = ("pod to evict", "from", "likely to")
 _MAX_NAMES: Final = 2
-HOW_TO_RUN: Final = "Paste this block as a whole. After a failed step or Ctrl-C, it stops and lifts its cordons."
+HOW_TO_RUN: Final = "Paste this block as a whole. After a failed step or Ctrl-C, it stops and uncordons the nodes."
 
 
 def plan_text(plan: AdvisedPlan, *, brief: bool = False) -> str:
-    """Return the harm, the steps and their effect, or why there are no steps. ``brief`` saves lines."""
+    """Return the steps, their effect and their harm, or why there are no steps. ``brief`` saves lines."""
     if not plan.turns:
-        opening = f"Moves would make room for {plan.gang}, but no" if plan.has_room else "No"
-        return f"{opening} steps were found{': ' * bool(plan.obstacle)}{plan.obstacle}."
+        opening = f"Moving pods would make room for {plan.gang}, but gangproof" if plan.has_room else "gangproof"
+        return f"{opening} found no steps that start {plan.gang}{': ' * bool(plan.obstacle)}{plan.obstacle}."
     steps = _brief_steps(plan) if brief else _steps(plan)
-    return " ".join([*_harm(plan, brief), steps, *_effect(plan, brief)])
+    return " ".join([steps, *_effect(plan, brief), *_harm(plan, brief)])
 
 
 def move_rows(plan: AdvisedPlan | None) -> list[tuple[str, str, str]]:
@@ -57,10 +57,10 @@ def _harm(plan: AdvisedPlan, brief: bool) -> Iterator[str]:
         ("evicts a critical pod of {}", harm.critical),
         ("interrupts {}", harm.interrupts),
         ("deletes emptyDir data of {}", harm.loses_local_data),
-        ("restarts work of {}", harm.loses_progress),
+        ("restarts the work of {}", harm.loses_progress),
     )
     if clauses := [text.format(series(works, shown)) for text, works in effects if works]:
-        opening = "This" if brief or not any(harm.weight) else "No harmless plan was found: this one"
+        opening = "The eviction" if brief or not any(harm.weight) else "No harmless plan was found. This plan"
         if len(clauses) > 1:
             clauses[-1] = f"and {clauses[-1]}"
         yield f"{opening} {', '.join(clauses)}."
@@ -69,7 +69,7 @@ def _harm(plan: AdvisedPlan, brief: bool) -> Iterator[str]:
 
 
 def _brief_steps(plan: AdvisedPlan) -> str:
-    batches = " in batches" * (len(plan.turns) > 1) + " for a budget" * bool(plan.budgets)
+    batches = " in batches" * (len(plan.turns) > 1) + " within the disruption budget" * bool(plan.budgets)
     nodes = counted(len(plan.cordoned), "node")
     return f"Cordon {nodes}, evict {counted(len(plan.moves), 'pod')}{batches}, wait, and uncordon."
 
@@ -84,8 +84,8 @@ def _steps(plan: AdvisedPlan) -> str:
     if len(plan.turns) > 1:
         evicted += f" in {len(plan.turns):,} batches"
     if plan.budgets:
-        evicted += f" for the disruption budget {series(plan.budgets, 1)}"
-    awaited = "they are gone" if len(pods) > 1 else "it is gone"
+        evicted += f" to respect the disruption budget {series(plan.budgets, 1)}"
+    awaited = "the pods are gone" if len(pods) > 1 else "the pod is gone"
     awaited += " and replaced" * any(move.target for move in plan.moves)
     return f"Cordon {nodes}, evict {evicted}, wait{' each time' * (len(plan.turns) > 1)} until {awaited}, and uncordon."
 
@@ -96,10 +96,13 @@ def _effect(plan: AdvisedPlan, brief: bool) -> Iterator[str]:
     elif plan.risk:
         yield f"{plan.gang} may then start, but with other ties or timing, {plan.risk}."
     elif not plan.all_orders_tried:
-        yield f"{plan.gang} then probably starts{'' if brief else '; not all ties and orders were tried'}."
+        yield (
+            f"{plan.gang} then probably "
+            f"starts{'' if brief else ', but not every timing and tie between nodes was tried'}."
+        )
     elif plan.doubts:
-        yield f"{plan.gang} then starts in the model."
+        yield f"{plan.gang} then starts in gangproof's model of the scheduler."
     else:
         yield f"{plan.gang} then starts."
     if plan.doubts:
-        yield "A caveat applies." if brief else f"However, {plan.doubts[0]}."
+        yield "The real cluster may differ." if brief else f"However, {plan.doubts[0]}."

@@ -50,36 +50,39 @@ def _of_policy(subject: Subject) -> Iterator[Note]:
         gangs = list(result.doubts)
         yield Note(doubt_text(result), f"It is unknown whether {series(gangs, 1)} {verb(gangs, 'start')} now.")
     if text := tie_loss_text(result):
-        yield Note(text, f"Random ties between nodes can make the gap {percent(result.worst_gap)}.")
+        yield Note(text, f"Random ties between nodes can raise the gap to {percent(result.worst_gap)}.")
     elif text := untried_ties_text(result):
-        yield Note(text, "Ties between nodes fall at random, and not every outcome was tried.")
+        yield Note(text, "The scheduler breaks ties between nodes at random, and not every outcome was tried.")
     names = series(preference.objectives[-1] for preference in result.preferences)
     for sentences_of in (preference_losses, open_preferences):
         if sentences := list(sentences_of(result, is_view=subject.is_view)):
-            yield Note(" ".join(sentences), f"The input also states what the objective ignores: {names}.")
+            yield Note(
+                " ".join(sentences), f"The input also states preferences that this comparison leaves out: {names}."
+            )
     if (losses := result.losses) and losses.is_order_assumed and losses.passed_over:
-        text = f"A gang's turn follows {losses.order}."
+        text = f"gangproof assumes that the policy takes the gangs in {losses.order}."
         if unexplained := losses.unknown_reasons:
-            text += f" The policy gives no cause for {series(unexplained, 3)}; a rule of its own may be the reason."
-        yield Note(text, "The policy's order and rules are not known, and may be the cause.")
+            text += (
+                f" The policy gives no reason for leaving {series(unexplained, 3)} pending, so that may be on purpose."
+            )
+        yield Note(text, "The policy may leave gangs pending on purpose, because of its own order or rules.")
     if result.own_optimum:
-        text = "It has other quotas or rules than the first row, and so an optimum of its own."
+        text = "This policy has other quotas or rules than the first row, so it is compared with its own optimum."
         yield Note(text, text)
 
 
 def _unproved(subject: Subject) -> Iterator[Note]:
-    clauses = []
-    questions = []
+    sentences = []
     if phase := next((phase for phase in subject.result.standing.best if not phase.proven), None):
         found, bound = (amount_in_phase(value, phase.name, subject.cluster) for value in (phase.value, phase.bound))
-        clauses.append(f"the best placement found has {found}, and the optimum may have {bound}")
-        questions.append("the optimum")
+        sentences.append(f"The best placement found has {found}, but the optimum may have {bound}.")
     if (losses := subject.result.losses) and losses.undecided:
-        clauses.append(f"up to {counted(len(losses.undecided), 'more gang')} may have been passed over")
-        questions.append("the gangs passed over")
-    if clauses:
+        gangs = counted(len(losses.undecided), "more gang")
+        sentences.append(f"A better choice of nodes may start up to {gangs} before later ones.")
+    if sentences:
+        opening = "Not proved: the search ended before it was complete."
         advice = f"Raise {subject.time_limit}."
-        yield Note(f"Not proved: {'; '.join(clauses)}. {advice}", f"Not proved: {series(questions)}. {advice}")
+        yield Note(" ".join([opening, *sentences, advice]), f"{opening} {advice}")
 
 
 def shown_caveats(report: ComparisonRecord) -> list[Caveat]:
@@ -100,5 +103,5 @@ def caveat_paragraphs(caveats: Sequence[Caveat], limit: int | None) -> list[str]
         first, *others = caveat_lines(alike)
         paragraphs.append(one_line(first) + (f" (and {len(others):,} more of this kind)" if others else ""))
     if rest := list(kinds)[limit:]:
-        paragraphs.append(one_line(f"{'more ' * bool(limit)}caveats, which --verbose lists: {series(rest, 4)}"))
+        paragraphs.append(one_line(f"--verbose has {'more ' * bool(limit)}notes, about {series(rest, 4)}."))
     return paragraphs

@@ -30,12 +30,12 @@ def headline(compared: Compared) -> str:
         if len(alike) == len(results) > _MAX_NAMES:
             who = f"All {len(alike):,} policies"
         elif len(sentences) == len(names) - 1 and len(alike) > _MAX_NAMES:
-            who = f"The other {len(alike):,}"
+            who = f"The other {len(alike):,} policies"
         sentences.append(f"{who} {verb(alike, plural)} {rest}.")
     if is_varied:
         losers = [(result.name, result.losses.packing) for result in results if result.losses and _packing_loss(result)]
         least, most = (f"{amount_text(loss.resource, loss.value)} ({name})" for name, loss in (losers[-1], losers[0]))
-        sentences.append(f"The loss by packing ranges from {least} to {most}.")
+        sentences.append(f"The loss ranges from {least} to {most}.")
     return " ".join(sentences)
 
 
@@ -49,23 +49,23 @@ def _outcome(result: PolicyResult, *, is_varied: bool) -> tuple[int, str, str]:
     if result.refusals:
         return 0, "fail", "validation"
     if result.stranding:
-        rest = f"{series(result.stranding.gangs, 1)} waiting, because of where pods run"
-        return 1, "leave", rest + ", with a further loss by packing" * bool(losses and losses.has_loss)
+        rest = f"{series(result.stranding.gangs, 1)} pending, because running pods are in the way"
+        return 1, "leave", rest + ", and a poor choice of nodes loses more" * bool(losses and losses.has_loss)
     if losses and (packing := losses.packing).value:
         amount = "at least " * (packing.value < packing.bound) + amount_text(packing.resource, packing.value)
-        return 2, "lose", "gangs by packing" if is_varied else f"{amount} by packing"
+        return 2, "lose", f"{'gangs' if is_varied else amount} through a poor choice of nodes"
     if losses and losses.passed_over:
-        return 3, "skip", "gangs that better packing would start at their turn"
+        return 3, "skip", "gangs that a better choice of nodes would start"
     if losses and losses.held_back_loss and losses.held_back_loss.value:
-        return 4, "hold", "gangs back by a rule"
+        return 4, "hold", "gangs back because of a rule, such as a quota"
     if result.standing.falls_short:
         return 5, "fall", "short of the optimum"
     if result.worst_gap > result.gap:
-        return 6, "fall", "short of the optimum if random ties go badly"
+        return 6, "fall", "short of the optimum if random ties between nodes go badly"
     is_open = losses is None or losses.may_have_loss or result.gap or result.is_cut_short or result.doubts
     if is_open or not result.all_ties_tried:
         return 7, "show", "no loss, but that is not proved"
-    return 8, "lose", "nothing by packing or by order" + ", after a timeout" * bool(result.after_timeouts)
+    return 8, "lose", "nothing" + ", once a timeout has passed" * bool(result.after_timeouts)
 
 
 def distinct_answers(

@@ -1,6 +1,6 @@
 """The pictures of a comparison, for a page or a notebook.
 
-The first picture shows what the answer says. If its "Why" is "tune went to node-5; node-1 would leave room for train",
+The first picture shows what the answer says. If its "Why" is that tune should be on node-1 instead of node-5,
 the picture has both nodes, and its second panel has tune on node-1. All pictures share one `Key`.
 """
 
@@ -77,7 +77,7 @@ def _beside(
     if missing := len({*result.placement.admitted} - {*better.admitted}):
         lacks = f"it lacks {counted(missing, 'gang')} that {result.name} starts"
         has_loss = result.losses and result.losses.has_loss
-        cause = "stops at the turn of the lost gang" if has_loss else "starts other gangs"
+        cause = "shows only the gangs up to the lost one" if has_loss else "starts other gangs"
         figure = replace(figure, caption=f"The last panel {cause}, so {lacks}. {figure.caption}")
     return [figure, folded_nodes(placements)]
 

@@ -30,8 +30,10 @@ from solver_placement.comparison.losses import Losses, PackingLoss
 from solver_placement.comparison.results import PolicyResult
 
 MAX_EXPLAINED_POLICIES: Final = 3
-_EXPLAIN_PENDING: Final = "`gangproof explain-pending` shows what would start a gang."
-_AVOID_THE_CACHE: Final = "Give each kind of pod a role of its own (volcano.sh/task-spec), or turn off that cache."
+_EXPLAIN_PENDING: Final = "Run `gangproof explain-pending` on the same input to see what would let a gang start."
+_AVOID_THE_CACHE: Final = (
+    "Give each kind of pod a role of its own (volcano.sh/task-spec), or turn off Volcano's predicate error cache."
+)
 
 
 def explained_policies(compared: Compared) -> list[PolicyResult]:
@@ -59,7 +61,7 @@ def _of_placement(subject: Subject) -> Finding:
     result = subject.result
     if (losses := result.losses) is None:
         if result.is_cut_short:
-            return Finding([f"That is not known, because the time ran out; raise {subject.time_limit}."])
+            return Finding([f"That is not known, because the time ran out. Raise {subject.time_limit}."])
         return Finding([f"That is not known, because the placement of {result.name} failed validation."])
     found = stranded_finding(subject, result.stranding) if result.stranding else Finding()
     if losses.has_loss:
@@ -69,16 +71,24 @@ def _of_placement(subject: Subject) -> Finding:
     if found.lost and doubts.keys().isdisjoint(waiting):
         return found
     if doubts:
-        return Finding(["That is unknown."], [doubt_text(result)])
+        return Finding(["That is unknown, because gangproof cannot predict every gang."], [doubt_text(result)])
     if losses.held_back_loss and losses.held_back_loss.value:
         return _by_rules(subject, losses)
     if result.standing.falls_short:
         return _against_optimum(subject, losses)
     if tie_loss := tie_loss_text(result):
-        lost = f"Nothing if ties between nodes are broken {subject.tie_rule}, but {result.name} breaks them at random."
+        lost = (
+            f"That depends on chance, because {result.name} breaks ties between nodes at random. Nothing is lost if "
+            f"they are broken {subject.tie_rule}."
+        )
         return Finding([lost], [tie_loss])
     if result.is_cut_short:
-        return Finding([f"No loss was found, but running pods may fragment the nodes; raise {subject.time_limit}."])
+        return Finding(
+            [
+                "No loss was found, but the time ran out before gangproof could check whether running pods fragment "
+                f"the nodes. Raise {subject.time_limit}."
+            ]
+        )
     return _without_lost_gangs(subject, losses)
 
 
@@ -88,7 +98,7 @@ def _by_own_fault(subject: Subject, losses: Losses) -> Finding | None:
     gangs = losses.packing.gangs or losses.passed_over
     lost = f"{subject.names(gangs)} had room, but still {verb(gangs, 'wait')}."
     if losses.packing.value:
-        lost = f"{_amount(losses.packing)}. {subject.names(gangs)} could start."
+        lost = f"{_amount(losses.packing)}. {subject.names(gangs)} could start, but {verb(gangs, 'stay')} pending."
     # A gang of unequal pods can fail by packing alone, even as the first.
     is_easy = any(len(gang.task_groups) == 1 for gang in subject.cluster.applications if gang.name in gangs)
     if is_easy and is_external(subject.compared.runs[result.name].policy) and not result.placement.assignments:
@@ -117,15 +127,18 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
     lost = []
     if packing.value:
         amount = _amount(packing)
-        gain = f"With better packing, {subject.names(packing.gangs)} could start as well"
-        lost.append(f"{gain}: {amount}." if subject.result.stranding else f"{amount}. {gain}.")
+        pending = f"{subject.names(packing.gangs)} {verb(packing.gangs, 'stay')} pending"
+        gain = f"{pending}, but could start as well with a better choice of nodes"
+        lost.append(f"In addition, {gain}: {amount}." if subject.result.stranding else f"{amount}. {gain}.")
     if others := [gang for gang in losses.passed_over if gang not in packing.gangs]:
-        turn = "their turn" if others[1:] else "its turn"
+        names = subject.names(others)
         if not packing.value:
-            were = "were" if others[1:] else "was"
-            lost.append(f"{subject.names(others)} {were} passed over. Better packing leaves room at {turn}.")
+            lost.append(
+                f"{names} {'are' if len(others) > 1 else 'is'} passed over. {'Each' if len(others) > 1 else 'It'} "
+                "stays pending, although there is a way to start it ahead of the gangs that come later."
+            )
         elif not subject.brief:
-            lost.append(f"{subject.names(others)} would have fitted at {turn}.")
+            lost.append(f"{names} could also start, but later gangs might then have to wait.")
     why = [decision_text(decision, gang) for gang, decision in losses.decisions.items()][:1]
     if not (why or subject.result.stranding):
         why = [subject.reason((*packing.gangs, *losses.passed_over)[0])]
@@ -133,7 +146,11 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
     if not (changes or subject.result.stranding):
         has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
         choice = "cards or nodes" if has_cards else "nodes"
-        changes = [Recommendation(f"The choice of {choice}. No setting is known for this policy.", needs_own_code=True)]
+        changes = [
+            Recommendation(
+                f"Change how the policy chooses {choice}. gangproof knows no setting for that.", needs_own_code=True
+            )
+        ]
     return Finding(lost, why, changes, next(iter(losses.decisions.values()), None))
 
 
@@ -143,8 +160,8 @@ def _by_rules(subject: Subject, losses: Losses) -> Finding:
     gangs = f"{subject.names(usable.gangs)}, which could use {amount_text(usable.resource, usable.value)}"
     first = next(held for held in losses.held_back if held.gang == usable.gangs[0])
     return Finding(
-        [f"{_no_packing_loss(losses)}, but a rule holds back {gangs}."],
-        [f"{first.gang}: {held_back_text(first)}."],
+        [f"A scheduling rule holds back {gangs}. {_no_packing_loss(losses)}."],
+        [f"{first.gang} stays pending: {held_back_text(first)}."],
         _setting_or_hint(subject, losses),
     )
 
@@ -169,7 +186,7 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
     changes = list(_setting(subject, losses))
     if losses.order_price and losses.order_price.value:
         price = f"Some gangs that {result.name} starts would then have to wait."
-        changes.append(Recommendation(f"The order of the gangs, or the fair shares. {price}"))
+        changes.append(Recommendation(f"Change the order of the gangs, or the fair shares of the queues. {price}"))
     return Finding([f"{lost}."], why or list(map(subject.reason, gained[:1])), changes, next(iter(regrets), None))
 
 
@@ -188,7 +205,7 @@ def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
         found.lost.append(f"{series(waiting, 1 if waiting[2:] else 2)} still {verb(waiting, 'wait')}.")
         held = next((held for held in losses.held_back if held.gang == waiting[0]), None)
         if held:
-            found.why.append(f"{held.gang}: {held_back_text(held)}.")
+            found.why.append(f"{held.gang} stays pending: {held_back_text(held)}.")
         else:
             found.why += [*_why_it_waits(subject, waiting[0]), *_hidden_limit(subject, waiting[0])]
         found.changes += _setting_or_hint(subject, losses)
@@ -215,9 +232,13 @@ def _moves_of_optimum(subject: Subject) -> Iterator[Recommendation]:
         if subject.compared.is_of_slurm:
             yield Recommendation(requeue_text(subject, moves.moves, gangs))
             return
-        room = f"{counted(moves.pods, 'move')} of running pods would make room for {subject.names(gangs)}"
+        room = f"Moving {counted(moves.pods, 'running pod')} would make room for {subject.names(gangs)}"
         can_ask = not (subject.compared.is_of_table or subject.is_view)
-        steps = " `gangproof what-if --gang NAME --moves` looks for steps." if can_ask else ""
+        steps = (
+            f" To get the steps, run `gangproof what-if` on the same input with `--gang {gangs[0]} --moves`."
+            if can_ask
+            else ""
+        )
         yield Recommendation(f"{room}.{steps}")
 
 
@@ -225,7 +246,11 @@ def _hidden_limit(subject: Subject, gang: str) -> list[str]:
     """If the policy blames the nodes, name a limit that would keep the gang out after any moves too."""
     cause = subject.compared.comparison.solution.placement.pending.get(gang, "")
     is_hidden = cause_of(cause) in LIMITS and cause_of(subject.result.placement.pending[gang]) in NO_ROOM
-    return [f"A limit keeps it out too: {cause}."] if is_hidden and not subject.result.own_optimum else []
+    return (
+        [f"Even with free nodes, a limit would keep {gang} out: {cause}."]
+        if is_hidden and not subject.result.own_optimum
+        else []
+    )
 
 
 def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
@@ -235,12 +260,12 @@ def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
     if losses.may_have_loss or result.gap:
         return "No loss was found, but that is not proved."
     if result.doubts:
-        return "Nothing in the model, but the real outcome is unknown."
+        return "Nothing in gangproof's model, but what the real scheduler does is unknown."
     if result.placement.pending and subject.compared.comparison.moves:
-        return "Nothing by packing, as long as no running pod moves."
-    ties = "" if result.all_ties_tried else f", if ties are broken {subject.tie_rule}"
+        return "Nothing, as long as the running pods stay where they are."
+    ties = "" if result.all_ties_tried else f", if ties between nodes are broken {subject.tie_rule}"
     if result.placement.pending:
-        return f"Nothing by packing or by order{ties}."
+        return f"Nothing{ties}. No other choice of nodes or order of the gangs does better."
     return f"All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."
 
 
@@ -258,4 +283,4 @@ def _setting_or_hint(subject: Subject, losses: Losses) -> list[Recommendation]:
 
 
 def _no_packing_loss(losses: Losses) -> str:
-    return "No loss by packing was found" if losses.may_have_loss else "Nothing by packing"
+    return "No better choice of nodes was found" if losses.may_have_loss else "The choice of nodes loses nothing"

@@ -62,7 +62,7 @@ def _why_unexplained(phase: Phase, regrets: Regrets) -> str:
         return "the policy takes the gangs in another order, which is not known"
     if phase.counts_starts or phase.name in ("topology", "members"):
         return "the solver has not proved the best way to continue from each decision"
-    return "this objective is no sum over gangs"
+    return "this objective cannot be split up by gang"
 
 
 def amount_in_phase(amount: int, phase: str, cluster: Cluster) -> str:
@@ -95,30 +95,36 @@ def regret_text(regret: Regret, phase: str, cluster: Cluster) -> str:
     """Describe a decision that loses in the objective ``phase``."""
     cost = f"which costs {amount_in_phase(regret.cost, phase, cluster)}"
     if regret.kind is Mistake.ADMISSION:
-        return f"{regret.gang} was admitted, {cost} on any nodes."
+        return f"{regret.gang} starts, {cost}, whichever nodes it gets."
     chosen, better = _choices(regret)
     if regret.kind is Mistake.NODES:
-        return f"{regret.gang} went to {chosen}, {cost}; {better} would avoid that{_further_need(regret)}."
+        return (
+            f"{regret.gang} is placed on {chosen}, {cost}. Placing it on {better} would avoid "
+            f"that{_further_need(regret)}."
+        )
     if _has_other_flavor(regret):
-        return f"{regret.gang} got {chosen} and found no nodes, {cost}; it could start in {better}."
+        return f"{regret.gang} gets quota in {chosen} but finds no nodes there, {cost}. It could start in {better}."
     if regret.holders:
         verbs = "stays pending and blocks" if len(regret.holders) == 1 else "stay pending and block"
         return f"{series(list(regret.holders), 3)} {verbs} {regret.gang}, {cost}."
     if regret.may_need_other_cards:
-        return f"{regret.gang} found no room, {cost}; it fits on {better} {_IF_REARRANGED}."
-    return f"{regret.gang} was left out, {cost}; it could start on {better}."
+        return f"{regret.gang} finds no room, {cost}. It fits on {better} {_IF_REARRANGED}."
+    return f"{regret.gang} is left pending, {cost}. It could start on {better}."
 
 
 def decision_text(decision: Regret, lost: str) -> str:
     """Describe the decision after which the gang ``lost`` no longer fits."""
     chosen, better = _choices(decision)
     if decision.kind is not Mistake.REFUSAL:
-        return f"{decision.gang} went to {chosen}; {better} would leave room for {lost}{_further_need(decision)}."
+        return (
+            f"{decision.gang} is placed on {chosen}. Placing it on {better} would leave room for "
+            f"{lost}{_further_need(decision)}."
+        )
     if _has_other_flavor(decision):
-        return f"{lost} got {chosen} and found no nodes; it could start in {better}."
+        return f"{lost} gets quota in {chosen} but finds no nodes there. It could start in {better}."
     if decision.may_need_other_cards:
-        return f"{lost} found no room; it fits on {better} {_IF_REARRANGED}."
-    return f"{lost} was left out, although it could start on {better}."
+        return f"{lost} finds no room. It fits on {better} {_IF_REARRANGED}."
+    return f"{lost} is left pending, although it could start on {better}."
 
 
 def _further_need(regret: Regret) -> str:
@@ -145,7 +151,11 @@ def _choices(regret: Regret) -> tuple[str, str]:
 
 
 def _nodes(cells: Sequence[Assignment], *, names_groups: bool = False) -> str:
-    pods = Counter[str]()
+    pods = Counter[tuple[str, str]]()
     for cell in cells:
-        pods[f"{cell.node} ({cell.task_group})" if names_groups else cell.node] += cell.count
-    return series([node if count == 1 else f"{node} x {count}" for node, count in sorted(pods.items())], 4)
+        pods[cell.node, cell.task_group if names_groups else ""] += cell.count
+    names = []
+    for (node, group), count in sorted(pods.items()):
+        what = counted(count, f"{group} pod".strip())
+        names.append(f"{node} ({what})" if group or count > 1 else node)
+    return series(names, 4)

@@ -16,32 +16,33 @@ from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from solver_placement.comparison.scarce_resource import CPU, amount_of
 from solver_placement.disruption import was_placed
 
-_REPLAY = "a replay of the running pods"
+_REPLAY = "a simulation that schedules the running pods again"
 
 
 def replay_change(subject: Subject, replay: PodReplay) -> Recommendation | None:
     """A replay does not know the jobs that have ended, so no gain is promised."""
     if setting := replay.setting:
-        opening = f"With ties broken {subject.tie_rule}, that" if _rests_on_names(setting) else "That"
+        opening = f"With ties broken {subject.tie_rule}, that setting" if _rests_on_names(setting) else "That setting"
         effect = f"{opening} starts {subject.names(setting.started)} in {_REPLAY}"
-        sentences = [f"For new pods, {setting.text}.", f"{effect}, but moves none of them."]
+        sentences = [f"To prevent this in future, {setting.text}.", f"{effect}.", "It moves no pod that runs now."]
         pods = (*subject.cluster.running, *subject.cluster.foreign)
         if any(pod.is_pinned and was_placed(pod) and pod.origin != UNLISTED for pod in pods):
-            sentences.append("The replay assumes that their volumes allow other nodes.")
+            sentences.append("The simulation assumes that the pods' volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
         return Recommendation(
             " ".join(sentences) + ("" if subject.brief else _untried(subject, replay.untried)), _option(setting.policy)
         )
     if schedulers := _other_schedulers(subject):
         return Recommendation(
-            f"Pods that are in the way were placed by {series(schedulers, 2)}, so look at the settings there."
+            f"Pods that are in the way were placed by {series(schedulers, 2)}, so check the settings of that scheduler."
         )
     if replay.tried:
         return Recommendation(
-            f"No setting helps in {_REPLAY} ({len(replay.tried)} tried).{_untried(subject, replay.untried)}"
+            f"gangproof tried {counted(len(replay.tried), 'scheduler setting')} in {_REPLAY}, and none "
+            f"helps.{_untried(subject, replay.untried)}"
         )
     if replay.untried:
-        return Recommendation(f"There was no time to try a setting in {_REPLAY}; raise {subject.time_limit}.")
+        return Recommendation(f"There was no time to try a setting in {_REPLAY}. Raise {subject.time_limit}.")
     if replay.started_anyway:
         gangs = f"{subject.names(replay.started_anyway)} {verb(replay.started_anyway, 'start')}"
         return Recommendation(f"No setting is advised, because {gangs} without one in {_REPLAY}.")
@@ -72,32 +73,35 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Re
     untried = _untried(subject, trials.untried)
     if (best := trials.best) is None:
         if trials.tried:
-            return Recommendation(f"No placement setting helps ({len(trials.tried)} tried).{untried}")
+            return Recommendation(
+                f"gangproof tried {counted(len(trials.tried), 'scheduler setting')}, and none helps.{untried}"
+            )
         if trials.untried:
-            return Recommendation(f"There was no time to try a placement setting; raise {subject.time_limit}.")
+            return Recommendation(f"There was no time to try a scheduler setting. Raise {subject.time_limit}.")
         return None
     if best.displaced and best.gain <= 0:
-        return Recommendation(f"No placement setting is advised: the best displaces as much as it starts.{untried}")
+        return Recommendation(
+            f"No scheduler setting is advised, because the best one displaces as much work as it starts.{untried}"
+        )
     if best.starts_fewer_gangs:
         effect = f"starts {subject.names(best.started)}, but displaces {counted(len(best.displaced), 'gang')}"
-        return Recommendation(f"No placement setting is advised: the best {effect}.{untried}")
+        return Recommendation(f"No scheduler setting is advised, because the best one {effect}.{untried}")
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
     condition = f"On this input with ties broken {subject.tie_rule}," if _rests_on_names(best) else "On this input,"
     effect = f"starts {subject.names(best.started)}"
     harms = list(_harms(subject, best))
-    effect += f", but {series(harms)}" if harms else " and displaces none"
+    effect += f", but {series(harms)}" if harms else " and displaces no other gang"
     if best.gain:
-        effect += (
-            f": {amount_text(resource, abs(best.gain))} {'less' if best.gain < 0 else 'more'}{' in all' * bool(harms)}"
-        )
+        change = "loss" if best.gain < 0 else "gain"
+        effect += f". The {'net ' * bool(harms)}{change} is {amount_text(resource, abs(best.gain))}"
     effect = " ".join([f"{effect}.", *_tie_sentences(subject, best)]) + ("" if subject.brief else untried)
     if stated == best.policy:
         return Recommendation(f"{condition} the same setting {effect}")
     if stated and subject.brief:
         return Recommendation(f"{condition} the setting below (see --verbose) {effect}", _option(best.policy))
     instruction = f"{capitalised(best.text)}."
-    text = f"{instruction} {condition} that {effect}"
+    text = f"{instruction} {condition} that setting {effect}"
     return Recommendation(text, _option(best.policy), Setting(instruction, condition, effect))
 
 
@@ -118,11 +122,11 @@ def _rests_on_names(setting: HelpfulSetting | ReplayedSetting) -> bool:
 
 def _tie_sentences(subject: Subject, setting: HelpfulSetting | ReplayedSetting) -> Iterator[str]:
     if gangs := setting.depends_on_ties:
-        yield f"That depends on random ties between nodes: {subject.names(gangs)} can fare worse."
+        yield f"The scheduler breaks ties between nodes at random, so {subject.names(gangs)} may still do worse."
 
 
 def _untried(subject: Subject, settings: Sequence[str]) -> str:
-    return f" Raise {subject.time_limit} to try {len(settings):,} more." if settings else ""
+    return f" Raise {subject.time_limit} to try {counted(len(settings), 'more setting')}." if settings else ""
 
 
 def _option(policy: str) -> str:

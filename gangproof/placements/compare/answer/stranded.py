@@ -30,17 +30,20 @@ def stranded_finding(subject: Subject, stranding: Stranding) -> Finding:
     evicted = {eviction.victim for eviction in subject.result.placement.evictions}
     if any(pod.application == gang and pod.name not in evicted for pod in subject.cluster.running):
         needed += " more"
-    when = " at its turn" if stranding.later_gangs else ""
+    when = f" when the scheduler gets to {gang}" if stranding.later_gangs else ""
     if not when and stranding.idle != amount_of(stranding.resource, subject.result.idle):
-        when = " on their nodes" if others else " on its nodes"  # the pictures count the nodes of all waiting gangs
+        # The pictures count the nodes of all waiting gangs.
+        when = f" on the nodes that {'these gangs' if others else gang} may use"
     # Otherwise, the cause may be a rule between pods, such as an anti-affinity.
     is_fragmented = stranding.shortage or any(
         app.all_topology for app in subject.cluster.applications if app.name == gang
     )
     cause = "fragment the nodes" if is_fragmented else "are in its way"
-    lost = [f"{gang} waits for {needed} with {idle} idle{when}, because running pods {cause}."]
+    lost = [
+        f"{gang} stays pending, because running pods {cause}. It needs {needed}, and the cluster has {idle} idle{when}."
+    ]
     if others:
-        lost.append(f"So {'do' if others[1:] else 'does'} {subject.names(others)}.")
+        lost.append(f"Running pods also keep out {subject.names(others)}.")
     changes = [Recommendation(_moves_text(subject, stranding))]
     if (replay := subject.compared.replays.get(subject.result.name)) and (change := replay_change(subject, replay)):
         changes.append(change)
@@ -53,10 +56,10 @@ def deficit_text(subject: Subject, gang: str, deficit: Deficit) -> str:
     """Return what a gang needs, and what the nodes that it may use have idle."""
     needed, idle = (amount_text(deficit.resource, max(amount, 0)) for amount in (deficit.needed, deficit.idle))
     more = " more" * any(pod.application == gang for pod in subject.cluster.running)
-    when = " after the other starts" * bool(subject.result.placement.admitted)
+    when = " once the other gangs have started" * bool(subject.result.placement.admitted)
     if deficit.shortage:
         return f"{_shortage_text(subject, gang, deficit.resource, deficit.shortage)} In all, {idle} stay idle{when}."
-    return f"{gang} needs {needed}{more}, and its nodes have {idle} idle{when}."
+    return f"{gang} needs {needed}{more}, but the nodes that it may use have only {idle} idle{when}."
 
 
 def _shortage_text(subject: Subject, gang: str, resource: str, shortage: Shortage) -> str:
@@ -65,7 +68,7 @@ def _shortage_text(subject: Subject, gang: str, resource: str, shortage: Shortag
     if any(needs_distinct_nodes(group.neighbours) for group in groups):
         pods += " on distinct nodes"
     nodes = f"The {counted(shortage.nodes, 'node')} with idle {resource_noun(resource)}"
-    room = f"only {shortage.places:,}" if shortage.places else "none"
+    room = f"only {counted(shortage.places, 'such pod')}" if shortage.places else "no such pod"
     if shortage.lacking:
         names = (resource_name(name, subject.cluster.system) for name in (shortage.lacking, *shortage.also_lacking))
         room += f", for lack of {' or '.join(names)}"
@@ -76,10 +79,10 @@ def requeue_text(subject: Subject, moves: Sequence[Move], gangs: Sequence[str]) 
     """Slurm moves a job only by requeueing all of it."""
     jobs = list(moves_by_job(subject.cluster, moves))
     hint = " --verbose lists all." if len(jobs) > _MAX_JOBS and not subject.is_view else ""
-    effect = f"That stops {_stopped(subject, jobs)} until {'they start' if jobs[1:] else 'it starts'} anew"
+    effect = f"That makes room for {subject.names(gangs)}, but restarts work that uses {_stopped(subject, jobs)}"
     is_unknown = any(caveat.code is CaveatCode.UNKNOWN_REQUEUE for caveat in subject.cluster.caveats)
     proviso = ", if Slurm allows that (the input does not show it)" if is_unknown else ""
-    return f"Requeue {series(jobs, _MAX_JOBS)}{proviso}. {effect}, and makes room for {subject.names(gangs)}.{hint}"
+    return f"Requeue {series(jobs, _MAX_JOBS)}{proviso}. {effect}.{hint}"
 
 
 def _stopped(subject: Subject, jobs: Collection[str], pods: Collection[str] = ()) -> str:
@@ -95,12 +98,12 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
     advised = subject.plan
     plan = stranding.plan
     if advised and advised.turns:
-        hint = f" --verbose has the {'commands' if advised.commands else 'moves'}."
+        hint = f" --verbose prints the {'commands' if advised.commands else 'moves'}."
         hint = " See --verbose." if subject.brief else hint
         text = plan_text(advised, brief=subject.brief)
         if subject.lists_moves or subject.compared.is_of_table:
             jobs = {*advised.harm.ends, *advised.harm.may_end, *advised.harm.interrupts}
-            text += f" The moves stop {_stopped(subject, jobs, {move.pod for move in advised.moves})}."
+            text += f" The moves stop work that uses {_stopped(subject, jobs, {move.pod for move in advised.moves})}."
         return text if subject.lists_moves or subject.is_view else text + hint
     if advised and advised.has_room:
         return plan_text(advised)
@@ -108,20 +111,20 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
         if stranding.requeues:
             return requeue_text(subject, stranding.requeues.moves, plan.gangs)
         moved = series(moved_jobs(subject.cluster, plan.moves), 2)
-        text = f"{counted(len(plan.moves), 'move')} ({moved}) would make room for {subject.names(plan.gangs)}"
+        text = f"Moving {counted(len(plan.moves), 'pod')} of {moved} would make room for {subject.names(plan.gangs)}"
         if advised is None:
-            return f"{text}. Steps are sought only for a bundled policy."
+            return f"{text}. gangproof gives the steps only for its own policies."
         first = stranding.later_gangs or plan.relocated
         why = advised.obstacle or (f"the scheduler gives the room to {subject.names(first)}" if first else "")
-        return f"{text}, but no steps were found{': ' * bool(why)}{why}."
+        return f"{text}, but gangproof found no steps that achieve this{': ' * bool(why)}{why}."
     limit = " within the disruption budgets" if subject.cluster.disruption_budgets else ""
     if advised and advised.obstacle:
         return plan_text(advised)
     if plan.is_impossible:
-        return f"No move of running pods makes room{limit or ', so some must end first'}."
+        return f"No move of running pods makes room{limit or ', so some pods must finish first'}."
     if plan.is_exhausted:
-        return f"No moves that make room were found{limit}. {_fixed_text(plan)}"
-    return "No moves that make room were found, but the search was not complete."
+        return f"gangproof found no way to make room by moving pods{limit}. {_fixed_text(plan)}"
+    return "gangproof found no way to make room by moving pods, but its search was not complete."
 
 
 def _fixed_text(plan: MovePlan) -> str:
@@ -132,4 +135,4 @@ def _fixed_text(plan: MovePlan) -> str:
     clauses = [f"{pod}, because {why}" for why, pod in examples.items()][:2]
     if others := len(plan.fixed) - len(clauses):
         clauses.append(counted(others, "other pod"))
-    return f"The search does not move {'; nor '.join(clauses)}."
+    return " ".join(f"It does not try to move {clause}." for clause in clauses)

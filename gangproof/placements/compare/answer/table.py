@@ -96,7 +96,7 @@ def _policy_gap(result: PolicyResult, counts_nodes: bool, admitted: str) -> str:
         )
     notes = [f"worst {percent(result.worst_gap)}"] if result.worst_gap > result.gap else []
     notes += ["timeout"] if result.after_timeouts else []
-    notes += ["in doubt"] if result.doubts else []
+    notes += ["uncertain"] if result.doubts else []
     return _gap_cell(phases, admitted) + (f" ({', '.join(notes)})" if notes else "")
 
 
@@ -136,7 +136,10 @@ def _smaller_amount_remark(report: ComparisonRecord, *, is_view: bool) -> str:
         if result.is_valid and operator.gt(*(amount_started(cluster, own, report.resource) for own in placements)):
             noun = resource_noun(report.resource)
             objective = "the objective" if is_view else "--objective"
-            return f"{result.name} starts more {noun}; for the most {noun}, use {objective} {AMOUNT}."
+            return (
+                f"{result.name} starts more {noun} than the optimum, which has another goal. To maximise {noun}, use "
+                f"{objective} {AMOUNT}."
+            )
     return ""
 
 
@@ -147,10 +150,10 @@ def _other_gangs_remark(report: ComparisonRecord) -> str:
     if not (first.standing.falls_short and set(first.placement.admitted).difference(best.admitted)):
         return ""
     if len(best.admitted) > len(first.placement.admitted):
-        return "The optimum ignores order and fair shares, and starts other gangs."
+        return "The optimum starts other gangs than the policy, because it ignores their order and fair shares."
     phase = first.standing.open_phase
     aim = "weight" if phase is None or phase.name == "admission" else phase_noun(phase.name).partition(" ")[0]
-    return f"The optimum starts no more gangs, but other ones that are better in {aim}."
+    return f"The optimum does not start more gangs than the policy. It chooses other gangs, which do better in {aim}."
 
 
 def loss_table(report: ComparisonRecord) -> Table:

@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from reference.schedulers.yunikorn.current.application import Application
     from reference.schedulers.yunikorn.current.queue import QueueState
 
+WHO_GOES_FIRST: Final = "first"
+"""Marks the choices among tied queues or applications, so that a search can tell them from others."""
 _SMALL_MAP: Final = 8
 """Go iterates a map of up to this size in insertion order, from a random start."""
 _MIN_PRIORITY: Final = -(2**31)
@@ -190,7 +192,7 @@ def _chosen[T](rivals: list[T], names: list[str], choices: Choices) -> T:
     The same rivals get the same answer throughout a run, or each pod would multiply the outcomes. After a pod, the
     winner has a larger share, so each of the others can still be next.
     """
-    return choices.break_tie(rivals, ("first", *names))
+    return choices.break_tie(rivals, (WHO_GOES_FIRST, *names))
 
 
 def _with_first[T](first: T, tied: list[T]) -> list[T]:

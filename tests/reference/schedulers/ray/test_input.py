@@ -126,7 +126,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     assert (told["infeasible_gangs"], told["infeasible_constraints"]) == (["g:STRICT_PACK"], 1)
     assert run(["schedule", "--policy", "ray", str(file)]) == 0
     text = capsys.readouterr().out
-    assert "1 to launch, 0 to terminate" in text
+    assert "launches 1 node and terminates 0" in text
     assert "1 x {GPU: 1}" in text
     assert "g:STRICT_PACK" in text
     assert max(map(len, text.splitlines())) <= 80

@@ -111,7 +111,7 @@ def test_the_node_list_of_the_spot_trace_is_a_cluster(tmp_path):
 
 
 def test_a_trace_without_any_job_is_refused_with_the_first_cause(tmp_path):
-    with pytest.raises(InputError, match=r"trace:2: no row can be a job: submit_time .*'Tuesday 18:41:01'"):
+    with pytest.raises(InputError, match=r"trace:2: no row can be used as a job: submit_time .*'Tuesday 18:41:01'"):
         read(tmp_path, "\n".join(HELIOS.replace("2020-06-09", "Tuesday").split("\n")[:3]))
 
 

@@ -110,7 +110,34 @@ def test_a_replay_applies_constraints_or_is_unknown(tmp_path, constraint, label,
     assert (max(row["wait_ms"] for row in result.rows), result.exit_status) == (longest_wait, status)
 
 
-@pytest.mark.parametrize(("column", "cell"), [("ReqGRES", "gpu:4"), ("ReqMem", "64Gn")])
+@pytest.mark.parametrize(
+    ("partitions", "labels", "more", "longest_wait", "status"),
+    [
+        ("aa", (",partition=a", ",partition=b"), {}, HOUR, 0),
+        ("ab", (",partition=a", ",partition=b"), {}, 0, 0),
+        ("aa", (",partition=a", ",partition=a+b"), {}, 0, 0),
+        ("aa", (",partition=a", ""), {}, HOUR, 0),
+        ("ac", (",partition=a", ",partition=b"), {}, 0, 3),
+        ("aa", ("", ""), {}, 0, 0),
+        ("ab", ("", ""), {}, 0, 3),
+        ("ab", ("", ""), {"ignore": "Partition"}, 0, 0),
+    ],
+)
+def test_a_replay_keeps_partitions_or_is_unknown(tmp_path, partitions, labels, more, longest_wait, status):
+    rows = "".join(f"{job}|{NINE}|{NINE}|{TEN}|{name}|gres/gpu=8,node=1\n" for job, name in enumerate(partitions, 1))
+    (file := tmp_path / "sacct.txt").write_text(f"JobID|Submit|Start|End|Partition|AllocTRES\n{rows}")
+    result = gp.simulate_cluster(file, nodes=[f"1:gpu=8{label}" for label in labels], columns=more)
+    assert (max(row["wait_ms"] for row in result.rows), result.exit_status) == (longest_wait, status)
+
+
+@pytest.mark.parametrize(("columns", "arrival"), [({}, HOUR), ({"ignore": "Eligible"}, 0)])
+def test_a_held_job_arrives_when_it_becomes_eligible(columns, arrival):
+    rows = "".join(f"{job}|{NINE}|{time}|60|cpu=1\n" for job, time in enumerate((NINE, TEN, "Unknown"), 1))
+    jobs = read(f"JobID|Submit|Eligible|ElapsedRaw|AllocTRES\n{rows}", **columns).workload.jobs
+    assert {job.name: job.arrival for job in jobs} == {"1": 0, "2": arrival, "3": 0}
+
+
+@pytest.mark.parametrize(("column", "cell"), [("ReqGRES", "gpu:4"), ("ReqMem", "64Gn"), ("Reservation", "course")])
 def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cell):
     (file := tmp_path / "sacct.txt").write_text(
         f"JobID|Submit|Start|End|NCPUS|{column}\n1|{NINE}|{NINE}|{TEN}|2|{cell}\n"
