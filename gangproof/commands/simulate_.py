@@ -99,7 +99,7 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gan
 @click.option("--log", metavar="FILE", help="Write all events to this file as JSON lines.")
 @click.option("--jobs-csv", metavar="FILE", help="Write a row for each job of each run to this file.")
 @click.option("--gantt", metavar="FILE", help="Draw the jobs of a single run on their nodes over time, as SVG.")
-@click.option("--verbose", is_flag=True, help="Also print fragmentation, cost, fairness and other statistics.")
+@click.option("--verbose", is_flag=True, help="Also print statistics, such as fragmentation, cost and fairness.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.pass_context
 def command(
@@ -118,9 +118,9 @@ def command(
     from --trace, or else from the cluster. A TRACE of jobs needs no cluster if you give --nodes. Repeat --policy to
     compare schedulers. The policy optimal is the best schedule without preemption. See docs/placements/simulation.md.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each random run starts in an initial state, and the
-    first violation ends the search. Random runs can find a violation, but never prove that there is none. For that,
-    use `gangproof check`.
+    With a SPEC (a name from `gangproof list`, or FILE.py:FUNCTION), the command tries random runs of that spec. Use
+    this if the spec has too many states for `check`. The first violation ends the search, and its run may not be the
+    shortest. Random runs never prove a property, so the answer is otherwise UNKNOWN.
 
     Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (a spec showed no violation, the
     schedule of optimal is not proved to be the best, or the input says too little).
@@ -135,7 +135,7 @@ def command(
                 raise UsageError(f"`{name}` needs a cluster, but {target} is a spec or does not exist")
             raise UsageError(f"`{name}` cannot be combined with {'--policy' if policies else 'a cluster'}")
     if target is not None and is_spec:
-        return _walk(target, more, as_json, **options)
+        return _walk(target, more, as_json, verbose, **options)
     from gangproof.placements.policy_grid import settings_of
 
     paths = None if target is None else (target, *more)
@@ -170,11 +170,13 @@ def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: 
     return result.exit_status
 
 
-def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | None, **options: Any) -> int:
+def _walk(
+    spec: str, parameters: tuple[str, ...], as_json: bool, verbose: bool, shown: str | None, **options: Any
+) -> int:
     from gangproof.designs.specs import Instance, check_properties
 
     instance = Instance.parse(spec, parameters)
     check_properties(instance.machine, [shown])
     result = gangproof.simulate(instance, **options)
-    print_result(result, as_json, shown=shown)
+    print_result(result, as_json, shown=shown, verbose=verbose)
     return result.exit_status

@@ -68,7 +68,10 @@ class Sampler:
         self.sizes = {name: size for name, size in sizes.items() if name not in self.left_out}
         if not any(self.sizes.values()):
             causes = (f"; for {name}: {why}" for name, why in self.left_out.items() if sizes.get(name))
-            text = f"no workload can be drawn, because no gang that asks for {resource} fits on the idle nodes"
+            text = (
+                f"gangproof cannot make random workloads, because no gang that asks for {resource} fits on the idle "
+                "nodes"
+            )
             raise InputError(text + next(causes, ""), "")
         unit = max(max(self.sizes.values()) // _MAX_WEIGHT, 1)
         weights = {name: max(size // unit, 1) for name, size in self.sizes.items()}
@@ -96,7 +99,9 @@ class Sampler:
             sample = self.fitting(DrawnInput(numbered(shapes), node_names))
             if any(self.sizes[shape] for shape in sample.shape_of.values()):
                 return sample
-        raise InputError("no workload can be drawn: the solver places none of the gangs on the idle nodes", "")
+        raise InputError(
+            "gangproof cannot make random workloads, because the solver places none of the gangs on the idle nodes", ""
+        )
 
     def fitting(self, sample: DrawnInput, known: Placement | None = None) -> DrawnInput:
         """Return a part of the sample of which the validator accepts a placement for each row, such as ``known``."""

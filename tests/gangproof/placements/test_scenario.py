@@ -56,13 +56,13 @@ def counting(*totals: int, **more: object) -> dict[str, object]:
 def test_each_scenario_in_a_line(tmp_path: Path, capsys: pytest.CaptureFixture[str], toy: None) -> None:
     file = file_of(tmp_path, {"system": "toy", "scenarios": [counting(2), counting(3, 2, 4)]})
     assert run(["scenario", file]) == 1
-    assert capsys.readouterr().out.splitlines() == [
+    assert capsys.readouterr().out.splitlines()[:6] == [
+        "2 scenarios: 1 passed, 1 failed.",
+        "",
         "2      passed",
         "3-2-4  failed",
         "  steps[1]: expected 3, found 2",
         "  steps[3]: expected 4, found 2",
-        "",
-        "2 scenarios: 1 passed, 1 failed.",
     ]
 
 

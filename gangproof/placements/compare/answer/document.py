@@ -31,6 +31,8 @@ from reference.framework.registry import is_external
 MAX_LINES: Final = 40
 _MAX_WARNING_LINES: Final = 3
 _MAX_CAVEATS: Final = 5
+_MAX_HEURISTICS: Final = 5
+"""Someone who compares more has asked for them."""
 _COLUMNS: Final = (
     "The table shows what each policy starts, on how many nodes, and its gap: how far it falls short of the best "
     "possible placement."
@@ -57,9 +59,9 @@ def comparison_document(
 def _heuristics_text(report: ComparisonRecord) -> str:
     """A table of jobs gets these policies by default, so their names are new to the reader."""
     names = [name for name, run in report.runs.items() if _is_heuristic(run.policy)]
-    if len(names) < 2:
+    if not 1 < len(names) <= _MAX_HEURISTICS:
         return ""
-    return f"{series(names, 4)} are simple bin-packing heuristics."
+    return f"{series(names)} are simple bin-packing heuristics."
 
 
 def _is_heuristic(policy: str) -> bool:
@@ -112,7 +114,7 @@ def _screen(
     answers = distinct_answers(report, brief=brief_answer, lists_moves=caveats is None, is_view=is_view)
     for results, finding in answers:
         said += finding.lost + finding.why
-        names = series([row_name(report, result) for result in results], 4)
+        names = series([row_name(report, result) for result in results], 4 if len(results) == 4 else 3)
         title = [Heading(names) if is_view else f"Under {names}:"] if policies > 1 or report.left_out else []
         yield Lines([*title, *finding.blocks()])
         if is_view and not picture:

@@ -287,7 +287,7 @@ def test_every_workload_fits_under_any_rules(cluster: Cluster) -> None:
     try:
         _, workloads = with_workloads(cluster, samples=1)
     except InputError as error:
-        assert "workload" in str(error)  # noqa: PT017 - most clusters have an answer
+        assert "cannot make random workloads" in str(error)  # noqa: PT017 - most clusters have an answer
         return
     assert not workloads[0].problems()
     assert not gangproof.place(workloads[0], objectives=["admission"]).placement.pending

@@ -30,7 +30,8 @@ def test_sacct_gives_the_jobs_that_have_ended(tmp_path, ending):
     first, second = trace.workload.jobs
     assert (first.requested_ms, second.requested_ms, first.application.queue) == (172_800_000, None, "root.vcab")
     assert first.application.task_groups[0].min_resource["memory"] == 32_000 * 2**20
-    *skipped, queue, types = trace.warnings
+    *skipped, queue, types, partitions = trace.warnings
+    assert "partitions x," in partitions.message
     assert [each.place.line for each in skipped] == [3, 5, 6, 7]
     assert " x" in queue.message
     assert "a100, t4" in types.message
