@@ -57,6 +57,7 @@ class _Columns:
         self._forms = [
             None if _FREE_TEXT.fullmatch(name) else re.compile(_FORMS.get(name, _ONE_LINE)) for name in names
         ]
+        self._with_form = [name for name in self._wanted.values() if name in _FORMS]
         self._first_free = self._forms.index(None) if None in self._forms else None
         self._ends_in_text = bool(_FREE_TEXT.fullmatch(next(filter(None, reversed(names)))))
 
@@ -64,16 +65,21 @@ class _Columns:
         """Return the row that begins in this line, and its number of lines."""
         text = lines[position]
         cells = text.split("|")
-        if self._first_free is not None:
-            if (row := self._aligned(text)) is not None:
-                return row, 1
-            following = lines[position + 1 : position + _MAX_LINES] if len(cells) > self._first_free else ()
-            for length, line in enumerate(following, 2):
+        if self._first_free is not None and len(cells) > self._first_free:
+            # With bars in its free text, the first line can look like a whole row whose last cells are empty.
+            row, length = self._aligned(text), 1
+            for end in range(position + 1, min(position + _MAX_LINES, len(lines))):
+                line = lines[end]
+                if row is not None and (self._filled(row) == len(self._with_form) or self._starts_job(line)):
+                    break
                 if self._aligned(line) is not None:  # a truncated line must not swallow the next job
                     break
                 text += "\n" + line
-                if "|" in line and (row := self._aligned(text)) is not None:
-                    return row, length
+                longer = self._aligned(text) if "|" in line else None
+                if longer is not None and (row is None or self._filled(longer) > self._filled(row)):
+                    row, length = longer, end - position + 1
+            if row is not None:
+                return row, length
         width = len(self._names)
         if len(cells) < width - (not self._names[-1]) or any(cell.strip() for cell in cells[width:]):
             return None, 1
@@ -81,9 +87,15 @@ class _Columns:
 
     def may_continue_row(self, line: str) -> bool:
         """Return whether a line that is no row can be the rest of the free text in the last column."""
+        return self._ends_in_text and not self._starts_job(line)
+
+    def _starts_job(self, line: str) -> bool:
         first, bar, _ = line.partition("|")
         form = self._forms[0]
-        return self._ends_in_text and not (bar and form and self._names[0] in _FORMS and form.fullmatch(first))
+        return bool(bar and form and self._names[0] in _FORMS and form.fullmatch(first))
+
+    def _filled(self, row: Row) -> int:
+        return sum(bool(row[name]) for name in self._with_form)
 
     def _aligned(self, text: str) -> Row | None:
         """Give the surplus cells to the free text, so that all other cells have their form."""

@@ -66,7 +66,7 @@ def test_a_seed_decides_the_clusters_and_the_policys_random_numbers():
 
 @pytest.mark.extended
 def test_the_worst_gap_has_a_witness(capsys):
-    assert run(["fuzz", "--policy", "first-fit", "--clusters", "25", "-o", "worst.json", "--json"]) == 0
+    assert run(["fuzz", "--policy", "first-fit", "--clusters", "80", "-o", "worst.json", "--json"]) == 0
     gap = json.loads(capsys.readouterr().out)["gap"]
     result = gangproof.compare("worst.json", "first-fit", objectives="admission").comparison
     assert gap["worst"] == pytest.approx(float(result.policies[0].gap))

@@ -42,6 +42,14 @@ def test_free_text_changes_no_other_cell(order, data):
     assert [row for _, row in records] == rows
 
 
+@pytest.mark.parametrize(
+    ("more", "rest"), [("Comment|AllocTRES", "|\n|cpu=2"), ("Comment|AllocTRES|JobName", "||\n|cpu=2|a")]
+)
+def test_free_text_does_not_end_a_row_before_its_request(more, rest):
+    trace = sacct(more, (1, rest))
+    assert ([pods(job) for job in trace.workload.jobs], trace.skipped) == ([[(2, {"vcore": 1000})]], 0)
+
+
 def test_a_truncated_line_does_not_swallow_the_next_job():
     trace = sacct("JobName|AllocTRES", (1, "cut"), (2, "a|b\nc|cpu=2"))
     assert pods(trace.workload.jobs[-1]) == [(2, {"vcore": 1000})]
