@@ -45,6 +45,11 @@ def is_symbolic(value: object) -> bool:
     return isinstance(value, NoPythonValue)
 
 
+def is_constant(value: object) -> bool:
+    """Return whether ``value`` is a literal. ``any_enabled`` of no action is none, since a variation may add one."""
+    return isinstance(value, Const) and value.stands_for is None
+
+
 def truth(value: Any) -> Condition:
     """Return ``bool(value)``."""
     if isinstance(value, Either):
@@ -52,7 +57,7 @@ def truth(value: Any) -> Condition:
         return is_true
     if sort_of(value) is not None:
         return negation(is_none(value))
-    if isinstance(value, Const) and id(value) not in current().constants:
+    if is_constant(value) and id(value) not in current().constants:
         return bool(value.value)
     if isinstance(value, Expr):
         if isinstance(value.type, EnumType):

@@ -5,9 +5,8 @@ from dataclasses import replace
 from typing import Any
 
 from model.language.data.queues import ElementQueue
-from model.language.terms.expressions import Const
 from model.language.translation.calls import argument, arguments, callee, keywords, result, spread, statement
-from model.language.translation.comparisons import equal, truth
+from model.language.translation.comparisons import equal, is_constant, truth
 from model.language.translation.conditions import Condition, negation
 from model.language.translation.containers import Dict, List, Set
 from model.language.translation.flow import (
@@ -117,7 +116,7 @@ def is_true(operand: Any) -> Condition:
 
 def is_false(operand: Any) -> Condition:
     """Return ``not operand``."""
-    return not operand.value if isinstance(operand, Const) else negation(truth(operand))
+    return not operand.value if is_constant(operand) else negation(truth(operand))
 
 
 def is_sequence(subject: Any, length: int) -> Any:

@@ -226,3 +226,21 @@ def test_a_replacement_in_core_words_needs_no_source():
     new = Variation(in_plain_python())
     new.replace_helper("fits", eval("lambda old, j: old(j) & (s.held[j] < 1)", {"s": new.state}))  # noqa: S307
     assert explore(new).coverage.distinct_states == 4
+
+
+def test_a_plain_guard_notices_an_action_that_a_variation_adds():
+    m, held = declared()
+
+    @m.action
+    def time_out(j: Job):
+        require(held[j] == 0 and not m.any_enabled())
+        held[j] = 1
+
+    new = Variation(m)
+
+    @new.action
+    def wait(j: Job):
+        held[j] = 0
+
+    assert explore(m).coverage.distinct_states == 4
+    assert explore(new).coverage.distinct_states == 1
